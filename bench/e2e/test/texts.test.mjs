@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { test } from "node:test";
+import { TEXTS } from "../../../node/web/page/browser/loadfailure.js";
 import { LANGUAGES, fill } from "../../../node/web/page/catalogue.js";
 import { sectionsOf, strings } from "../lib/texts.mjs";
 
@@ -33,6 +34,10 @@ test("every language has a file with the same keys, placeholders and plurals", (
     }
   }
   assert.deepEqual(LANGUAGES.filter((language) => strings[language].translationNote), ["de", "nl"]);
+});
+
+test("the message about a failed load exists in every language", () => {
+  for (const language of LANGUAGES) assert.ok(language in TEXTS, language);
 });
 
 test("every text that the code names, and every error code, exists", () => {

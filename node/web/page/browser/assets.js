@@ -3,15 +3,23 @@
 import { retry } from "./retry.js";
 
 /**
+ * @param {string} name
+ * @returns {string | undefined}
+ */
+export function assetURL(name) {
+  const paths = JSON.parse(document.querySelector("meta[name=assets]")?.getAttribute("content") ?? "{}");
+  return paths[name] && location.origin + paths[name];
+}
+
+/**
  * Calls attempt with the URL of a bundle until it succeeds, or the retries run out.
  * @template T
  * @param {string} name such as "floating.css"
  * @param {(url: string) => Promise<T>} attempt
  */
 export function loadAsset(name, attempt) {
-  const urls = JSON.parse(document.querySelector("meta[name=assets]")?.getAttribute("content") ?? "{}");
-  if (!urls[name]) return Promise.reject(new Error(`the page has no bundle named ${name}`));
-  return retry(location.origin + urls[name], attempt);
+  const url = assetURL(name);
+  return url ? retry(url, attempt) : Promise.reject(new Error(`the page has no bundle named ${name}`));
 }
 
 /**

@@ -1,8 +1,8 @@
 // @ts-check
 // Retries the page's script and style sheet, and reports a page that stays blank. It is inlined before them in the
 // HTML, so it needs no request of its own. If a proxy's Content-Security-Policy blocks it, the page loads without it.
-import { appendResource } from "./assets.js";
-import { hideLoadFailure, showLoadFailure } from "./loadfailure.js";
+import { appendResource, assetURL } from "./assets.js";
+import { hideLoadFailure, showLoadFailure, userLanguage } from "./loadfailure.js";
 import { retry } from "./retry.js";
 
 /** In ms. The page loads within this time at 130 kbit/s. The message disappears if it loads later. */
@@ -43,6 +43,13 @@ async function replace(element) {
     console.error(err);
     showLoadFailure();
   }
+}
+
+// This saves a round trip. If it fails, catalogue.js retries. The console has no texts.
+const texts = assetURL(`texts-${userLanguage()}.json`);
+if (texts) {
+  const preload = { rel: "preload", as: "fetch", crossOrigin: "anonymous", href: texts };
+  appendResource(document, "link", preload).catch(console.warn);
 }
 
 // The events of a resource do not bubble.

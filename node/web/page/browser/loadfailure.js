@@ -2,7 +2,7 @@
 // Says that the page has failed to load. It needs no style sheet and no texts, because they may be what is missing.
 
 /** @type {Record<string, [message: string, button: string]>} */
-const TEXTS = {
+export const TEXTS = {
   en: ["The page could not be loaded. Check your connection, and try again.", "Try again"],
   fr: ["La page n’a pas pu être chargée. Vérifiez votre connexion, puis réessayez.", "Réessayer"],
   de: ["Die Seite konnte nicht geladen werden. Prüfen Sie Ihre Verbindung, und versuchen Sie es erneut.",
@@ -11,13 +11,14 @@ const TEXTS = {
 };
 const ID = "load-failure";
 
-/** The language that the user has chosen on an earlier visit. */
-function chosenLanguage() {
+/** Returns the language that the page will select. */
+export function userLanguage() {
+  let chosen = "";
   try {
-    return localStorage.getItem("maille.language") ?? "";
-  } catch {
-    return ""; // the browser blocks storage
-  }
+    chosen = localStorage.getItem("maille.language") ?? "";
+  } catch { /* the browser blocks storage */ }
+  const wanted = [chosen, ...navigator.languages].map((tag) => tag.toLowerCase().split("-")[0]);
+  return wanted.find((tag) => tag in TEXTS) ?? "en";
 }
 
 export function showLoadFailure() {
@@ -26,8 +27,7 @@ export function showLoadFailure() {
     return;
   }
   hideLoadFailure();
-  const wanted = [chosenLanguage(), ...navigator.languages].map((tag) => tag.toLowerCase().split("-")[0]);
-  const lang = wanted.find((tag) => tag in TEXTS) ?? "en";
+  const lang = userLanguage();
   const [message, label] = TEXTS[lang];
   const button = Object.assign(document.createElement("button"), { type: "button", textContent: label });
   button.onclick = () => location.reload();

@@ -3,7 +3,7 @@
 // which has no bundles.
 
 /** If one node in ten has the bundle and the load balancer picks at random, 0.2% of downloads fail. */
-export const ATTEMPT_LIMIT = 60;
+const ATTEMPT_LIMIT = 60;
 /** The first attempts follow each other immediately, because each can reach another node. */
 const IMMEDIATE_ATTEMPTS = 10;
 /** In ms. The attempts span about 10 s, in which a load balancer can notice a failed node. */
