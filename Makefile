@@ -197,7 +197,7 @@ bench-browser: build $(NODE_MODULES) ## join a 150-participant meeting in three 
 bench-page: build $(NODE_MODULES) ## measure how soon the built-in page plays the speakers of a 150-participant meeting (1 min, requires root); ARGS=--open-microphones mutes nobody
 	node bench/e2e/run.mjs page $(ARGS)
 
-bench-frontend: build bin/maille-released $(NODE_MODULES) ## compare the built-in page with the released one (3 min, requires root); ARGS='--only first-visit' selects a figure
+bench-frontend: build bin/maille-released $(NODE_MODULES) ## compare the built-in page with the released one (5 min, requires root); ARGS='--only first-visit' selects a figure
 	node bench/e2e/run.mjs frontend $(ARGS)
 
 bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on congested and lossy links (25 min); ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' tests another server

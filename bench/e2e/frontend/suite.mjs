@@ -2,9 +2,10 @@
 import path from "node:path";
 import { asked, playOnce } from "../lib/act.mjs";
 import { firstVisit } from "./firstvisit.mjs";
+import { mainThread } from "./mainthread.mjs";
 
 /** They find the older release's binary in ctx.older. */
-const acts = [firstVisit];
+const acts = [firstVisit, mainThread];
 
 /** @type {import("../lib/suite.mjs").Suite} */
 export default {
