@@ -33,21 +33,30 @@ export function passageList(editor) {
  * @param {boolean} current
  */
 function passageRow(editor, passage, current) {
-  const { id, start, text, missing } = passage, time = formatDuration(start);
+  const { id, start } = passage, time = formatDuration(start);
   return h("div", { key: id, class: "passage", onfocusin: () => editor.select(id) },
     hint(time),
     speakerMenu(editor, passage, current, t("speakerAt", { time })),
     current && passageTools(editor, passage),
-    textArea(text, (value) => editor.update(setText, id, value), {
-      id: textID(id), lang: editor.language, maxlength: TEXT_LENGTH, "aria-label": t("wordsAt", { time }),
-      placeholder: missing && t("notTranscribed"),
-      onkeydown(event) {
-        if (event.key !== "Enter" || event.ctrlKey || event.metaKey || event.isComposing) return;
-        event.preventDefault();
-        if (!event.repeat) placeCaret(editor, editor.breakLine(id, event.target.selectionStart));
-      },
-    }));
+    // Each letter of a voice's name draws all its rows.
+    memo("text", [passage], () => passageText(editor, passage, t("wordsAt", { time }))));
 }
+
+/**
+ * @param {TranscriptEditor} editor
+ * @param {Passage} passage
+ * @param {string} label
+ */
+const passageText = (editor, { id, text, missing }, label) =>
+  textArea(text, (value) => editor.update(setText, id, value), {
+    id: textID(id), lang: editor.language, maxlength: TEXT_LENGTH, "aria-label": label,
+    placeholder: missing && t("notTranscribed"),
+    onkeydown(event) {
+      if (event.key !== "Enter" || event.ctrlKey || event.metaKey || event.isComposing) return;
+      event.preventDefault();
+      if (!event.repeat) placeCaret(editor, editor.breakLine(id, event.target.selectionStart));
+    },
+  });
 
 /**
  * @param {TranscriptEditor} editor
@@ -61,7 +70,7 @@ function speakerMenu(editor, { id, voice }, full, label) {
   const listed = full ? [...new Map([...voices.keys(), voice].map((i) => [nameOf(voices[i]), i])).values()] : [voice];
   const options = listed.map((i) => ({ value: String(i), label: voices[i].name }));
   return select({
-    value: voice, "aria-label": label,
+    value: full ? voice : undefined, "aria-label": label,
     // A pointer opens the menu before some browsers move the focus.
     onpointerdown: () => editor.select(id),
     onchange({ target: { value } }) {
