@@ -19,7 +19,8 @@ export function consolePage(overview, sessions, meetingURL) {
   const { route, params } = sessions.state, current = route ? route.tab ?? params.view : "overview";
   const title = route ? `${route.title} · maille` : `${TITLE_MARKS[verdictOf(overview.state).tone]}maille`;
   const tabs = Object.entries(TABS).map(([tab, label]) => h("a", {
-    href: addressOf(tab === "overview" ? {} : { view: tab }), "aria-current": tab === current && "page",
+    href: addressOf(tab === "overview" ? {} : { view: tab }),
+    "data-tab": tab, "aria-current": tab === current && "page",
   }, label));
   return [
     h("nav", { "aria-label": "Console", sync: () => { document.title = title; } },
