@@ -22,14 +22,8 @@ const exempt = {
   "bench/load/report/uplot": ["uPlot.iife.min.js"],
   "node/admin/page/state": ["mesh.js", "text.js", "travel.js"],
   "node/admin/page/ui": ["map.js", "room.js"],
-  "node/web/page": [
-    "app.js", "chatpanel.js", "controls.js", "demo.js", "devices.js", "floor.js", "grid.js", "i18n.js",
-    "lobby.js", "meeting.js", "names.js", "network.js", "tile.js",
-  ],
-  "node/web/page/client": [
-    "chat.js", "data.js", "outage.js", "peers.js", "regions.js", "socket.js", "stats.js",
-    "roster.js", "session.js",
-  ],
+  "node/web/page": ["app.js", "i18n.js"],
+  "node/web/page/client": ["chat.js", "data.js", "outage.js", "peers.js", "regions.js", "socket.js", "stats.js"],
   "node/web/page/state/layout": ["stage.js"],
   "node/web/page/ui": ["weblinks.js"],
 };
@@ -48,6 +42,24 @@ const typeChecked = {
     },
   }),
 };
+
+/**
+ * Keeps the modules in a directory of any page from importing certain directories and files.
+ * @param {string} part
+ * @param {string[]} directories
+ * @param {string[]} [files]
+ */
+const pagePart = (part, directories, files = []) => ({
+  files: [`node/*/page/${part}/**/*.js`],
+  rules: {
+    "no-restricted-imports": ["error", {
+      patterns: [{
+        regex: `/(${[...directories.map((name) => `${name}/`), ...files].join("|")})`,
+        message: "Imports run from ui and media to state, and from there to client.",
+      }],
+    }],
+  },
+});
 
 export default [
   {
@@ -85,5 +97,12 @@ export default [
     ignores: ["node/web/page/client/watchdog.js"],
     plugins: { maille: { rules: { "type-checked": typeChecked } } },
     rules: { "maille/type-checked": "error" },
+  },
+  // The parts of a page; see docs/pages.md.
+  pagePart("client", ["ui", "media", "state"], ["i18n.js"]),
+  pagePart("state", ["ui", "media"]),
+  {
+    files: ["node/*/page/{client,state}/**/*.js"],
+    rules: { "no-restricted-globals": ["error", { name: "document", message: "Only ui and media use the DOM." }] },
   },
 ];

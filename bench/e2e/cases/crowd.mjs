@@ -55,7 +55,7 @@ async function enterCrowd(ctx) {
   for (const [browser, region] of [["chromium", "lyon"], ["firefox", "marseille"]]) {
     const person = await enter(browser, { browser, region, prepare: scriptMicrophone });
     await person.ask(5, "microphone", true);
-    await until("the microphone is published", 10, () => person.do(5, ({ session }) => session.self.tracks.size === 1));
+    await until("the microphone is published", 10, () => person.do(5, ({ session }) => session.roster.self.tracks.length === 1));
     await person.ask(5, "microphone", false);
   }
 }
@@ -71,7 +71,7 @@ async function speak(from, to, ms) {
   const heard = () => to.do(5, () => window.heard);
   await until(`${to.name} hears ${AUDIBLE_MS} ms`, 5, async () => await heard() >= AUDIBLE_MS || heard());
   await from.ask(5, "microphone", false);
-  await until("the speaker is muted again", 10, () => from.do(5, ({ session }) => [...session.self.tracks.values()][0].muted));
+  await until("the speaker is muted again", 10, () => from.do(5, ({ session }) => session.roster.self.tracks[0].muted));
   if (ms === SYLLABLE_MS) console.log(`     ${to.name} heard ${await heard()} of ${SYLLABLE_MS} ms`);
 }
 
@@ -84,7 +84,7 @@ async function listEverybody({ people }) {
   for (const person of Object.values(people)) {
     const { page } = person.view;
     await shows(page, "#people-count", String(AUDIENCE + 2));
-    const known = await person.do(5, ({ session }) => session.roster.people.size);
+    const known = await person.do(5, ({ session }) => session.roster.participants.size);
     assert(known < AUDIENCE / 3, `${person.name} was sent ${known} participants`);
     await page.click("#people-toggle");
     await until("the list is complete", 10,
@@ -95,7 +95,7 @@ async function listEverybody({ people }) {
 
 async function failOver(ctx) {
   await ctx.deployment.served.crash("lyon");
-  await until("the page has moved", 20, () => ctx.people.chromium.do(5, (client) => client.connected() && client.session.self.region !== "lyon"));
+  await until("the page has moved", 20, () => ctx.people.chromium.do(5, (client) => client.connected() && client.session.roster.self.region !== "lyon"));
   await bothWays(ctx, SENTENCE_MS); // the new DTLS handshake may not have finished
 }
 

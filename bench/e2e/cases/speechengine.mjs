@@ -119,8 +119,8 @@ async function killSpeakersNode(ctx) {
   for (const control of ["#host-toggle", "#transcript-on", "#subtitles-toggle"]) await page.click(control);
   await host.do(5, (client, words) => {
     client.sentences = new Set();
-    client.session.on.transcribed = (_, segments) =>
-      segments.filter(({ text }) => text.includes(words)).forEach(({ id }) => client.sentences.add(id));
+    globalThis.maille.call.subscribe(({ subtitles }) => subtitles.transcript.flatMap(({ segments }) => segments)
+      .filter(({ text }) => text.includes(words)).forEach(({ id }) => client.sentences.add(id)));
   }, WORDS);
   const count = () => host.do(5, (client) => client.sentences.size);
   await until("three sentences are subtitled", 90, async () => await count() >= 3);

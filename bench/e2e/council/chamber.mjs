@@ -81,7 +81,7 @@ export async function convene(ctx, chamber) {
 
 /** Returns the first word of each name in a page's roster, sorted. */
 export const namesSeenBy = (person) =>
-  person.do(5, ({ session }) => session.roster.list().map(({ name }) => name.split(" ")[0]).sort());
+  person.do(5, ({ session }) => [...session.roster.participants.values()].map(({ name }) => name.split(" ")[0]).sort());
 
 /** Waits until a page's room has exactly these participants. */
 export const meets = (person, ...names) => until(`${person.name} is with ${names}`, 15, async () => {

@@ -6,7 +6,13 @@ import { Person } from "./people.mjs";
 /** Runs in the lobby. */
 export function installClient() {
   const SOURCES = { camera: 1, microphone: 2, screen_share: 3, screen_share_audio: 4 }; // livekit.TrackSource
-  const call = () => globalThis.maille?.meeting;
+  const call = () => globalThis.maille?.call;
+  const trackOf = (identity, source) => {
+    const { participants } = call().state.room;
+    const participant = participants.get(identity) ?? [...participants.values()].find((p) => p.shortName === identity);
+    return participant?.tracks.find((track) => track.source === SOURCES[source]);
+  };
+  const fixedSizes = new Map();
   const toggle = (input) => (on) => {
     if (call().controller.state.inputs[input].wanted !== on) document.getElementById(input).click();
   };
@@ -21,23 +27,28 @@ export function installClient() {
       return [...await layers("camera", "camera"), ...await layers("screen", "screen_share")];
     },
     connected: () => Boolean(call()?.session?.begun && !call().session.recovering && !call().session.ended),
-    joined: () => ({ server: { region: call().session.self.region }, peers: [call().session.publisher, call().session.subscriber].filter(Boolean).length }),
+    joined: () => ({ server: { region: call().state.room.self.region }, peers: [call().session.publisher, call().session.subscriber].filter(Boolean).length }),
     cameraHeight: () => call().controller.track("camera")?.getSettings().height,
     remote(identity, source) {
-      const person = call().session.roster.people.get(identity) ?? call().session.roster.list().find((p) => p.shortName === identity);
-      const media = person && call().session.media.get([...person.tracks.values()].find((track) => track.source === SOURCES[source])?.sid);
+      const media = call().session.media.get(trackOf(identity, source)?.sid);
       if (!media) return {};
       return {
         receiver: call().session.subscriber?.pc.getReceivers().find((r) => r.track === media),
         element: [...document.querySelectorAll("video, audio")].find((e) => e.srcObject?.getTracks().includes(media)),
       };
     },
-    // The page requests the layer that fits the size of a video.
+    // The page requests the layer that fits the size of a video. This overrides the size that its layout has.
+    resize(identity, source, { width, height }) {
+      const { session, state } = call();
+      Object.assign(this.remote(identity, source).element.style, { width: `${width}px`, height: `${height}px` });
+      fixedSizes.set(trackOf(identity, source).sid, { width, height, fps: 0 });
+      session.watch = (sizes) => Object.getPrototypeOf(session).watch
+        .call(session, new Map([...sizes].map(([sid, size]) => [sid, fixedSizes.get(sid) ?? size])));
+      session.watch(state.stage.sizes);
+    },
     quality(identity, source, level) {
-      const { element } = this.remote(identity, source);
       const width = { LOW: 160, MEDIUM: 640, HIGH: 960 }[level];
-      Object.assign(element.style, { width: `${width}px`, height: `${(width * 9) / 16}px` });
-      call().session.on.change();
+      this.resize(identity, source, { width, height: (width * 9) / 16 });
     },
   };
 }

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { attendanceRows, csv } from "../../../node/meet/page/state/attendancefile.js";
-import { diagnose } from "../../../node/meet/page/diagnosis.js";
+import { diagnose } from "../../../node/meet/page/state/diagnosis.js";
 import { repair } from "../../../node/meet/page/client/links.js";
 import { isSpeech } from "../../../node/web/page/media/mutedspeech.js";
 import { strings } from "../lib/texts.mjs";

@@ -15,6 +15,7 @@ import { keepAwake } from "../../../node/web/page/browser/wakelock.js";
 import { Action, Source } from "../../../node/web/page/client/messages.js";
 import { Publisher } from "../../../node/web/page/client/peers.js";
 import { Session } from "../../../node/web/page/client/session.js";
+import { Refused, Socket } from "../../../node/web/page/client/socket.js";
 import { AGENTS, fakeBrowser } from "./fakebrowser.mjs";
 
 function start(t, agent = "chrome") {
@@ -23,8 +24,8 @@ function start(t, agent = "chrome") {
 }
 
 async function joinCall(t, agent) {
-  const browser = start(t, agent), controller = new Controller(), deliveries = [], ignore = () => {};
-  const on = { event: (event) => controller.dispatch(event), chat: ({ delivery }) => deliveries.push(delivery), change: ignore, media: ignore, measured: ignore };
+  const browser = start(t, agent), controller = new Controller(), deliveries = [];
+  const on = { event: (event) => controller.dispatch(event), receipt: ({ id }) => deliveries.push(id) };
   const session = new Session({ bases: ["http://paris"], regions: [], token: "", on });
   controller.join({ session, ended: assert.fail });
   await settle();
@@ -75,14 +76,14 @@ test("tracks that the node rejects are closed, and the first m-line keeps the tr
 test("chat waits for a receipt, unless the node is too old to send any", async (t) => {
   const { browser, session, deliveries } = await joinCall(t);
   const receipt = (requestId) => browser.socket.say({ requestResponse: { requestId, message: "data" } });
-  session.say("old node");
-  assert.deepEqual(deliveries.splice(0), ["pending", "sent"]);
+  session.deliver("old node", [{}]);
+  assert.deepEqual(deliveries.splice(0), ["old node"]);
   receipt(0);
-  session.say("new node");
+  session.deliver("new node", [{}, {}]);
   receipt(session.data.sequence - 1);
-  assert.deepEqual(deliveries, ["pending"]);
+  assert.deepEqual(deliveries, []);
   receipt(session.data.sequence);
-  assert.deepEqual(deliveries, ["pending", "sent"]);
+  assert.deepEqual(deliveries, ["new node"]);
 });
 
 test("negotiation continues after a failure, and a change waits for the answer", async (t) => {
@@ -177,10 +178,11 @@ test("a phone in the background keeps its microphone when a headset connects, an
   assert.deepEqual(labels(), ["headset"]);
 });
 
-test("a page that believes it is offline tries the other nodes too", (t) => {
+test("a page that believes it is offline tries the other nodes too", async (t) => {
   start(t);
-  const session = new Session({ bases: ["http://paris", "http://lyon"], regions: [], token: "", on: {} });
-  session.elsewhere({ kind: "offline" });
+  t.mock.method(Socket, "open", () => Promise.reject(new Refused("offline")));
+  const session = new Session({ bases: ["http://paris", "http://lyon"], regions: [], token: "" });
+  await assert.rejects(session.connect(false));
   assert.equal(session.bases[0], "http://lyon");
 });
 

@@ -47,10 +47,10 @@ test("no failing browser call prevents a join, or leaves a dead device on", asyn
   for (let seed = 1; seed <= SEEDS; seed++) {
     const random = seeded(seed), agent = random.pick(["chrome", "android", "firefox", "safari"]);
     Object.assign(platform, identify({ userAgent: AGENTS[agent] }));
-    const browser = fakeBrowser(parent), ignore = () => {};
+    const browser = fakeBrowser(parent);
     spoil(random);
     const controller = new Controller();
-    const on = { event: (event) => controller.dispatch(event), change: ignore, media: ignore, measured: ignore };
+    const on = { event: (event) => controller.dispatch(event) };
     controller.join({ session: new Session({ bases: ["http://paris"], regions: [], token: "", on }),
       ended: assert.ifError });
     for (let step = 0; step < STEPS; step++) {

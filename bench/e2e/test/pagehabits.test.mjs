@@ -1,11 +1,8 @@
-// The page's decisions about clicks, long messages, the floor and time zones.
+// The page's decisions about clicks and time zones.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { instantOf } from "../../../node/meet/page/state/zones.js";
 import { ClickGuard } from "../../../node/web/page/ui/clickguard.js";
-import { excessOf } from "../../../node/web/page/composer.js";
-import { OwnChanges } from "../../../node/web/page/permissions.js";
-import { strings } from "../lib/texts.mjs";
 
 const HERE = { x: 100, y: 100 }, THERE = { x: 300, y: 100 };
 
@@ -39,19 +36,6 @@ test("a control that the user has scrolled under the mouse takes a click at once
   for (const [control, now] of [["Karim", 1010], ["Lise", 1110], ["Anna", 1210]]) guard.see(HERE, control, now);
   assert.equal(guard.allows(HERE, { control: "Anna", count: 1 }, 1300), true);
   assert.equal(guard.allows(HERE, { control: "Paul", count: 1 }, 2000), false);
-});
-
-test("a message is too long if another page would cut it", () => {
-  const pastes = ["x".repeat(8000), "x".repeat(8003), "é".repeat(8000), "語".repeat(5462)];
-  assert.deepEqual(pastes.map(excessOf), [0, 3, 0, 1]);
-});
-
-test("a hand that goes down with the floor is not reported as lowered", () => {
-  const self = (canPublish, hand) => ({ hand, permission: { canPublish, canPublishSources: [] } });
-  const changes = new OwnChanges(), told = (...args) => changes.describe(...args).map(({ text }) => text);
-  assert.deepEqual(told(self(false, 1), self(true, 1), 0), [strings.en.floorGiven]);
-  assert.deepEqual(told(self(true, 1), self(true, 0), 100), []);
-  assert.deepEqual(told(self(true, 1), self(true, 0), 60_000), [strings.en.handLowered]);
 });
 
 test("a meeting's start is converted around a clock change", () => {

@@ -1,26 +1,17 @@
 // The call screen's decisions that need no browser.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { colourOf, initials } from "../../../node/web/page/avatar.js";
-import { levelOf } from "../../../node/web/page/notices.js";
+import { colourOf, initials } from "../../../node/web/page/ui/avatar.js";
 import { partnerOf } from "../../../node/web/page/state/layout/pair.js";
 import { arrangePinned } from "../../../node/web/page/state/layout/pinnedlayout.js";
-import { Pins } from "../../../node/web/page/state/layout/pins.js";
-import { GAP } from "../../../node/web/page/state/layout/stage.js";
-import { seated } from "../../../node/web/page/toolbar.js";
+import { GAP, Spotlight, arrange, large } from "../../../node/web/page/state/layout/stage.js";
+import { compactSeats } from "../../../node/web/page/ui/call/toolbar.js";
 
 test("on a phone, the hand and the chat keep their places when an attendee is given the floor", () => {
   const audience = ["hand", "react", "people-toggle", "chat-toggle"];
-  assert.deepEqual(seated(["microphone", "camera", "screen", ...audience], true),
+  assert.deepEqual(compactSeats(["microphone", "camera", "screen", ...audience]),
     ["microphone", "camera", "hand", "chat-toggle"]);
-  assert.deepEqual(seated(audience, true), ["react", "people-toggle", "hand", "chat-toggle"]);
-});
-
-test("only what the user must repair is red", () => {
-  const levels = ["mutedOnEntry", "mutedByHost", "cameraAbsent", "reconnecting", "microphoneDenied",
-    "soundBlocked"].map((key) => levelOf([key]));
-  assert.deepEqual(levels, ["info", "info", "info", "wait", "act", "act"]);
-  assert.equal(levelOf(["mutedOnEntry", "cameraBusy"]), "act");
+  assert.deepEqual(compactSeats(audience), ["react", "people-toggle", "hand", "chat-toggle"]);
 });
 
 test("the other participant fills the stage only in a call of two without a slide", () => {
@@ -56,14 +47,34 @@ test("pinned tiles fit beside the large one in any window", () => {
   }
 });
 
-test("an interpreter is pinned until the user unpins them, and a slide keeps the stage", () => {
-  const camera = (key, interpreter) => [key, { key, sid: key, person: { interpreter } }];
-  const pictures = new Map([..."abcde"].map((key) => camera(key)).concat([camera("signs", true)])), pins = new Pins();
-  pins.follow(pictures);
-  assert.deepEqual([..."abcde"].map((key) => pins.toggle(pictures.get(key))), [true, true, true, true, false]);
-  assert.deepEqual([pins.staged(pictures), pins.beside("a")], ["a", ["signs", "b", "c", "d"]]);
-  pictures.set("slide", { key: "slide", screen: true, person: {} }).delete("b");
-  pins.toggle(pictures.get("signs"));
-  pins.follow(pictures);
-  assert.deepEqual([pins.staged(pictures), pins.beside("slide")], ["", ["a", "c", "d"]]);
+test("the tiles fit the grid in any window", () => {
+  assert.deepEqual([[1350, 600], [2500, 1300], [374, 540]].map(([w, h]) => arrange(150, w, h, false).seats), [12, 16, 6]);
+  assert.deepEqual([[1350, 600], [374, 540]].map(([w, h]) => arrange(150, w, h, true).side), [true, false]);
+  for (let width = 304; width < 2600; width += 97) {
+    for (let height = 120; height < 1400; height += 61) {
+      for (const [count, staged] of [1, 2, 3, 7, 150].flatMap((n) => [[n, false], [n, true]])) {
+        const { seats, side, tile, big } = arrange(count, width, height, staged);
+        const w = width - (side ? big.width + GAP : 0), h = height - (staged && !side ? big.height + GAP : 0);
+        const room = Math.floor((w + GAP) / (tile.width + GAP)) * Math.floor((h + GAP) / (tile.height + GAP));
+        assert(seats >= 2 && room >= Math.min(seats, count - staged), JSON.stringify({ width, height, count, staged }));
+      }
+    }
+  }
+});
+
+test("a speaker keeps the stage for two seconds, and is not displaced by a louder one", () => {
+  const spotlight = new Spotlight(), voice = ([identity, level]) => ({ identity, level, speaking: level > 0 });
+  for (const [now, levels, want] of [
+    [0, {}, ""], [0, { ada: 0, bob: 0 }, "ada"], [100, { ada: 0, bob: 0.5 }, "ada"], [2100, { ada: 0, bob: 0.5 }, "bob"],
+    [9000, { ada: 0.9, bob: 0.1 }, "bob"], [9500, { ada: 0.9, bob: 0 }, "ada"], [9600, { bob: 0 }, "bob"],
+  ]) assert.equal(spotlight.follow(Object.entries(levels).map(voice), now), want, `at ${now} ms`);
+});
+
+test("the large tile is the pinned one, or a shared screen, or the speaker's", () => {
+  const cameras = ["me", "ada", "bob"].map((key) => ({ key })), all = [{ key: "slide", screen: true }, ...cameras];
+  for (const [pictures, choice, want] of [
+    [cameras, { view: "grid", speaker: "ada" }, ""], [cameras, { view: "speaker", speaker: "ada" }, "ada"],
+    [all, { view: "grid" }, "slide"], [all, { pinned: "me", view: "grid" }, "me"],
+    [cameras, { pinned: "gone", view: "grid" }, ""], [[cameras[0]], { view: "speaker", speaker: "" }, "me"],
+  ]) assert.equal(large(pictures, choice), want);
 });

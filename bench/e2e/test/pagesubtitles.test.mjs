@@ -1,11 +1,12 @@
 // How the page joins subtitles into paragraphs, and scrolls them.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { RollUp } from "../../../node/web/page/rollup.js";
-import { Transcript } from "../../../node/web/page/transcript.js";
+import { EMPTY, advance } from "../../../node/web/page/state/rollup.js";
+import { withSegment } from "../../../node/web/page/state/transcript.js";
 
 test("segments join into paragraphs, can be revised, and are limited", () => {
-  const transcript = new Transcript(), add = (name, id, text, now) => transcript.add({ identity: name, name }, { id, text }, now);
+  let paragraphs = [];
+  const add = (name, id, text, now) => { paragraphs = withSegment(paragraphs, { identity: name, name }, { id, text }, { now }); };
   add("Ada", "1", "Good", 0);
   add("Ada", "2", " mourning", 500);
   add("Bob", "2", "Hello", 1000);
@@ -14,21 +15,23 @@ test("segments join into paragraphs, can be revised, and are limited", () => {
   add("Bob", "SG_b_1", "We", 20000);
   add("Ada", "SG_a_1", "Yes.", 20500);
   add("Bob", "SG_b_2", "start.", 21000);
-  assert.deepEqual(transcript.paragraphs.map((p) => p.text), ["Good morning.", "Hello", "We start.", "Yes."]);
+  assert.deepEqual(paragraphs.map((p) => p.text), ["Good morning.", "Hello", "We start.", "Yes."]);
   for (let i = 0; i < 3000; i++) add("Bob", "", "x".repeat(5000), 30000);
-  assert.deepEqual([transcript.paragraphs.length, transcript.paragraphs.at(-1).text.length], [2000, 2000]);
+  assert.deepEqual([paragraphs.length, paragraphs.at(-1).text.length], [2000, 2000]);
 });
 
 /** Plays [time, speaker, number of words] on a screen, and returns each word's delay and time on screen. */
 function watch(script, wordsPerLine, rows) {
-  const STEP = 250, rollUp = new RollUp(), words = [];
+  const STEP = 250, words = [];
+  let rollUp = EMPTY;
   for (let now = 0; now < 90000; now += STEP) {
     for (const [, name, count] of script.filter(([at]) => at === now)) {
       const text = Array.from({ length: count }, () => String(words.push({ at: now, shown: 0 }) - 1).padStart(5, "0")).join(" ");
-      rollUp.add({ identity: name, name }, { id: `SG_${name}_${now / 1000}`, text }, now);
+      const segment = { id: `SG_${name}_${now / 1000}`, text };
+      rollUp = { ...rollUp, paragraphs: withSegment(rollUp.paragraphs, { identity: name, name }, segment, { now }) };
     }
     const wrap = ({ text }) => text.match(new RegExp(`(\\d+ ?){1,${wordsPerLine}}`, "g"));
-    rollUp.advance(rollUp.paragraphs.map((p) => wrap(p).length), rows, now);
+    rollUp = advance(rollUp, rollUp.paragraphs.map((p) => wrap(p).length), rows, now);
     const screen = rollUp.paragraphs.flatMap((p) => ["", ...wrap(p)]).slice(rollUp.offset + 1, rollUp.offset + rows);
     for (const word of (screen.join(" ").match(/\d+/g) ?? []).map((i) => words[Number(i)])) {
       word.delay ??= now - word.at;

@@ -1,6 +1,6 @@
 // A simulated user, browser and node around the page's model and its chat outbox. Slow operations end in a random order.
 import assert from "node:assert/strict";
-import { Reader } from "../../../node/web/page/client/chat.js";
+import { Reader, write } from "../../../node/web/page/client/chat.js";
 import { decodeData, encodeData } from "../../../node/web/page/client/messages.js";
 import { INPUTS, speaker } from "../../../node/web/page/state/model/inputs.js";
 import * as model from "../../../node/web/page/state/model/model.js";
@@ -34,8 +34,8 @@ class World {
 
   constructor(seed, { step = model.step, optimistic }) {
     Object.assign(this, { random: seeded(seed), step, optimistic });
-    this.outbox = new Outbox((packet) => this.inFlight.push(packet) && ++this.sequence, ({ text, delivery }) => {
-      assert(delivery !== "sent" || this.arrived.includes(text), `chat: "${text}" is shown as sent, but has not arrived`);
+    this.outbox = new Outbox((packet) => this.inFlight.push(packet) && ++this.sequence, ({ id, delivered }) => {
+      assert(!delivered || this.arrived.includes(id), `chat: "${id}" is shown as sent, but has not arrived`);
     });
     this.listDevices();
     this.dispatch({ type: "join", urls: 1, nodes: 1, renewable: true });
@@ -196,7 +196,8 @@ class World {
 
   say() {
     const text = `message ${this.said.length}`;
-    if (this.outbox.add(text, text, this.now)) this.said.push(text);
+    this.outbox.add(text, write(text, text, this.now));
+    this.said.push(text);
     if (this.lostAt === undefined) this.outbox.flush(this.now);
     if (this.optimistic) this.outbox.acknowledge(this.sequence);
   }

@@ -45,8 +45,7 @@ test("every text that the code names, and every error code, exists", () => {
     [...call.matchAll(/(?<![=!]= )"(\w+)"/g)].map(([, key]) => key));
   // No page calls the application API, or shows an error of the chat history.
   const codes = scan(/(?<!_test|application)\.go$/, /(?:\{|Fail\()http\.Status\w+, "(?!unauthenticated)([a-z_]+)"/g);
-  const used = [...calls, ...codes.map((code) => `error_${code}`), ...scan(/\.html$/, /data-t(?:-\w+)?="(\w+)"/g),
-    ...scan(/\.go$/, /\.Text\("(\w+)"[,)]/g)];
+  const used = [...calls, ...codes.map((code) => `error_${code}`), ...scan(/\.go$/, /\.Text\("(\w+)"[,)]/g)];
   assert.deepEqual(used.filter((key) => !(key in strings.en)), []);
 });
 

@@ -43,7 +43,7 @@ const messages = (page, selector) => page.$$eval(`#messages ${selector} .body`, 
 
 /** Runs in the colleague's page. Returns the sources of which media arrives. */
 async function arriving(client, name) {
-  const tracks = [...client.session.roster.list().find((p) => p.shortName === name)?.tracks.values() ?? []];
+  const tracks = client.session.roster.others().find((p) => p.shortName === name)?.tracks ?? [];
   const sources = tracks.filter((track) => !track.muted).map((track) => ["", "camera", "microphone", "screen_share"][track.source]).sort();
   const count = () => Promise.all(sources.map(async (source) => {
     const row = [...(await client.remote(name, source).receiver?.getStats())?.values() ?? []].find(({ type }) => type === "inbound-rtp");

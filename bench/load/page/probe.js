@@ -23,12 +23,8 @@ let connecting = false;
 
 const ignore = () => {};
 const session = new Session({
-  bases: [order.url.replace(/^ws/, "http")], regions: [], token: order.token, region: "",
-  on: {
-    media: arrange, event: (/** @type {{type: string}} */ event) => event.type === "lost" && connect(),
-    change: ignore, came: ignore, chat: ignore, reaction: ignore, reactionTotals: ignore, deleted: ignore,
-    measured: ignore, transcribed: ignore,
-  },
+  bases: [order.url.replace(/^ws/, "http")], regions: [], token: order.token,
+  on: { changed: arrange, event: (event) => event.type === "lost" && connect() },
 });
 
 async function connect() {
@@ -50,10 +46,10 @@ async function connect() {
 /** Subscribes to the first videos that are on, and plays all that is subscribed. */
 function arrange() {
   const tiles = order.tiles ?? [], identities = order.identities ?? [];
-  const videos = [...new Set(identities)].flatMap((name) => [...session.roster.people.get(name)?.tracks.values() ?? []])
+  const videos = [...new Set(identities)].flatMap((name) => session.roster.participants.get(name)?.tracks ?? [])
     .filter((track) => track.type === TrackType.VIDEO && !track.muted).slice(0, tiles.length);
   const sizes = new Map(videos.map(({ sid }, i) => [sid, { width: tiles[i].Width, height: tiles[i].Height, fps: 0 }]));
-  session.send(...session.subscriptions.watch(sizes));
+  session.watch(sizes);
   const wanted = videos.flatMap(({ sid }) => session.media.get(sid) ?? [])
     .concat(session.subscriptions.audible(session.media));
   for (const [track, player] of players) {

@@ -3,12 +3,13 @@
 // script, because the node that served them may have failed since.
 import { catalogue, t } from "../../web/page/i18n.js";
 import { list } from "../../web/page/client/regions.js";
-import { showActivities } from "./activities.js";
+import { startPage } from "../../web/page/page.js";
 import { ApiError, MeetingClient, failoverOrder } from "./client/api.js";
 import { repair } from "./client/links.js";
 import { joinNow, showJoin } from "./join.js";
 import { Account } from "./state/account.js";
 import { GUIDE, HOME } from "./state/context.js";
+import { showActivities } from "./ui/activities.js";
 import { applyBrand } from "./ui/brand.js";
 import { showGuide } from "./ui/guide.js";
 import { showHome } from "./ui/home.js";
@@ -106,6 +107,7 @@ addEventListener("click", (event) => {
   navigate(href);
 });
 
+await startPage();
 const signInError = `signin_${new URLSearchParams(location.search).get("signin_error")}`;
 history.replaceState(null, "", repair(location));
 mountShell(account);

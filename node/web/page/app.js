@@ -1,6 +1,7 @@
 // Starts the page: reads the room from the URL, shows the form, then the meeting.
 import { tabMemory } from "./browser/storage.js";
-import { prepare } from "./call.js";
+import { Lobby } from "./lobby.js";
+import { startPage } from "./page.js";
 import { Refused } from "./client/socket.js";
 
 const REQUEST_TIMEOUT = 10000; // ms
@@ -53,12 +54,13 @@ async function startSubtitles({ session }) {
 
 const wish = fromURL();
 const remembered = wish.token || tabMemory.get(`token.${wish.room}`) || "";
-const extension = { wish: { ...wish, token: remembered }, needsToken: !dev && !wish.token, admit };
+const extension = { wish: { ...wish, token: remembered }, admit, lobbyParts: () => ({ home }) };
+extension.editable = dev || wish.token ? ["name", "room"] : ["name", "room", "token"];
 if ("subtitles" in document.documentElement.dataset) extension.startSubtitles = startSubtitles;
 else if (dev) extension.startSubtitles = () => Promise.reject(new Refused("subtitlesMissing"));
 if (home && !dev && !wish.room && !wish.token) {
   location.replace(home);
 } else {
-  if (home) Object.assign(document.getElementById("home-link"), { href: home, hidden: false });
-  prepare(extension).show();
+  await startPage();
+  new Lobby(extension).show();
 }

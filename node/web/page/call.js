@@ -1,98 +1,166 @@
 // @ts-check
-// Connects the pre-join form to the call. Every entry module, app.js or that of a feature, starts here.
-import { Controller } from "./media/controller.js";
-import { dismissPopovers } from "./browser/popovers.js";
-import { download } from "./catalogue.js";
-import { guardClicks } from "./ui/clickguard.js";
-import { choose, use, t, translate, failure } from "./i18n.js";
-import { Lobby } from "./lobby.js";
-import { keepLongPastes } from "./ui/longpaste.js";
-import { Meeting } from "./meeting.js";
-import { memory } from "./names.js";
-import { connectOptions } from "./options.js";
-import { order } from "./client/regions.js";
+// One call, from the click on Join to its end. It connects the client, the devices and the window to the call's state,
+// and carries out the state's effects. It decides nothing.
 import { Session } from "./client/session.js";
+import { t } from "./i18n.js";
+import { CallAudio } from "./media/audio.js";
+import { chime, playCue } from "./media/cues.js";
+import { initialCall } from "./state/call.js";
+import { CallStore } from "./state/callstore.js";
+import { settleMessage } from "./state/chat.js";
+import { ChatHistory } from "./state/chathistory.js";
+import { Demo } from "./state/demo.js";
+import { Inbox } from "./state/inbox.js";
+import { followLinks } from "./state/links.js";
+import { notify, reportDevice } from "./state/notices.js";
+import { loadPreferences, savePreferences } from "./state/preferences.js";
+import { observeConnection } from "./state/problems.js";
+import { react } from "./state/reactions.js";
+import { announceArrivals, devicesChanged, roomChanged } from "./state/room.js";
+import { FloatingWindow } from "./ui/call/floating.js";
+import { connectWindow, setFullScreen } from "./ui/call/window.js";
+import { draw, focus } from "./ui/render.js";
+
+/** @import { Participant } from "./client/participant.js" */
+/** @import { Admission, Extension } from "./lobby.js" */
+/** @import { Effect } from "./state/call.js" */
 
 /**
- * @typedef {object} Admission
- * @property {string} token
- * @property {string} [room] identifies the meeting, if the form does not
- * @property {string} [title] defaults to the room name
- * @property {string} [invitation] a link with which others can join; without one, the page offers none
- * @property {import("./media/controller.js").Call["renew"]} [renew] for a token that no longer works after an outage
- *
- * @typedef {object} Choice what the user has entered in the form
- * @property {string} name
- * @property {string} room
- * @property {string} token
- * @property {string} region
- *
- * @typedef {object} Extension what an entry module supplies. It can also fill the elements whose IDs end in "-extra".
- * @property {Partial<Choice>} wish the form's initial values
- * @property {("room" | "name")[]} [fixed] fields that the user cannot change
- * @property {boolean} [needsToken] shows the token field
- * @property {(choice: Choice) => Promise<Admission | null>} admit may take minutes, during which the preview continues;
- *   null cancels the join
- * @property {() => string} [room] what Admission.room will be
- * @property {(meeting: Meeting) => void} [started]
- * @property {(meeting: Meeting) => void} [leave] replaces the action of the Leave button
- * @property {(meeting: Meeting) => void} [changed] called after each redraw
- * @property {(why: import("./state/model/model.js").Failure | null) => void} [ended] replaces the return to the form; why is null if
- *   the user left
- * @property {(person: import("./participants.js").Person, meeting: Meeting) => import("./participants.js").Action[]} [actions]
+ * @typedef {object} Feature what an entry module adds to a running call
+ * @property {() => import("./ui/call/screen.js").CallParts} [parts] is a view
+ * @property {(participant: Participant) => import("./ui/call/people.js").Action[]} [actions]
  * @property {(topic: string, payload: any) => void} [serverMessage] receives the JSON that the server sends to the room
- * @property {(raised: boolean) => Promise<unknown>} [raiseHand] for tokens that cannot update their own attributes
- * @property {(meeting: Meeting) => Promise<unknown>} [startSubtitles]
- * @property {(message: {id: string, identity: string}) => Promise<unknown>} [deleteMessage] offered to moderators
+ * @property {() => void} [leave] replaces the action of the Leave button
  */
 
-const language = choose([memory.get("language") ?? "", ...navigator.languages]);
-use(language, await download(language));
-document.documentElement.lang = language;
-translate(document);
-for (const template of document.querySelectorAll("template")) translate(template.content);
-guardClicks();
-keepLongPastes();
-dismissPopovers();
+/** In ms. The sizes of the videos settle over a few steps, as when a panel opens, and only the last are requested. */
+const WATCH_DELAY = 20;
 
-/**
- * Sets up the pre-join form, which stays hidden until its show method is called. Call it once per page.
- * @param {Extension} extension
- * @returns {Lobby}
- */
-export function prepare(extension) {
-  const controller = new Controller(), lobby = new Lobby(extension, controller, join);
-  connectOptions(controller);
-  return lobby;
+export class Call extends CallStore {
+  /** @type {Feature | undefined} from when the user has entered */
+  feature;
+  #ended;
+  #watchTimer = 0;
 
-  /** @param {Choice} choice */
-  async function join(choice) {
-    if (!("RTCPeerConnection" in window)) return lobby.show(t("noWebRTC"), true);
-    try {
-      const admission = await extension.admit(choice);
-      if (!admission) {
-        lobby.busy(false);
-        return;
-      }
-      const { url, region, regions } = lobby.take();
-      const meeting = new Meeting({ room: choice.room, admission, extension, controller, onEnd });
-      Object.assign(globalThis, { maille: { meeting } }); // for the browser tests and the developer console
-      const bases = order(url, location.origin, regions);
-      const session = new Session({ regions, bases, token: admission.token, region, on: meeting.handlers() });
-      meeting.run(session, admission.renew);
-      lobby.measured.then(() => session.addNodes(lobby.nodes, order(url, location.origin, lobby.nodes)));
-    } catch (err) {
-      lobby.show(failure(err), true);
-    }
+  /**
+   * @param {object} options
+   * @param {string} options.room as the user has entered it
+   * @param {Admission} options.admission
+   * @param {Omit<ConstructorParameters<typeof Session>[0], "token">} options.nodes
+   * @param {Extension} options.extension
+   * @param {import("./media/controller.js").Controller} options.controller
+   */
+  constructor({ room, admission, nodes, extension, controller }) {
+    const ended = new AbortController(), session = new Session({ ...nodes, token: admission.token });
+    const meeting = { id: admission.room || room, title: admission.title || room, invitation: admission.invitation ?? "" };
+    const start = { meeting, room: session.report(), devices: controller.report(), preferences: loadPreferences(meeting.id) };
+    super(initialCall(start), (effect) => this.#run(effect), ended.signal);
+    this.#ended = ended;
+    this.session = session;
+    this.extension = extension;
+    this.controller = controller;
+    this.audio = new CallAudio(this, controller);
+    this.floating = new FloatingWindow(this);
+    const consoleURL = document.documentElement.dataset.console;
+    this.demo = consoleURL === undefined ? undefined : new Demo(this, session, consoleURL);
+    this.#connectSession();
+    this.#connectController();
+    connectWindow(this);
+    followLinks(this, session);
+    this.subscribe((state, before) => {
+      savePreferences(meeting.id, state.preferences, before.preferences);
+      if (state.entered && !before.entered) this.feature = extension.started?.(this);
+    });
   }
 
   /**
-   * @param {import("./state/model/model.js").Failure | null} why
-   * @param {boolean} entered whether the first join had succeeded
+   * @param {Admission["renew"]} renew
+   * @param {(why: import("./state/model/model.js").Failure | null) => void} onEnd why is null if the user has left
    */
-  function onEnd(why, entered) {
-    if (!entered) lobby.show(why ? failure(why) : "", true);
-    else if (extension.ended) extension.ended(why);
-    else lobby.show(why ? failure(why) : t("left1"));
+  join(renew, onEnd) {
+    this.controller.join({
+      session: this.session, renew,
+      ended: (why) => {
+        clearTimeout(this.#watchTimer);
+        this.#ended.abort();
+        onEnd(why);
+      },
+    });
+  }
+
+  #connectSession() {
+    const { session, controller } = this, history = new ChatHistory(this, session);
+    const inbox = new Inbox(this, (topic, payload) => this.feature?.serverMessage?.(topic, payload));
+    session.on = {
+      event: (event) => controller.dispatch(event),
+      changed: () => this.update(roomChanged, session.report()),
+      arrivals: (joined, left) => this.update(announceArrivals, joined, left),
+      packet: (packet) => inbox.receive(packet),
+      receipt: (receipt) => {
+        this.update(settleMessage, receipt);
+        history.keep(receipt);
+      },
+      measured: () => this.update((state) => {
+        roomChanged(state, session.report());
+        observeConnection(state, [...session.stats.sent?.values() ?? []], controller.track("microphone"));
+      }),
+    };
+  }
+
+  #connectController() {
+    const { controller } = this;
+    controller.observe({
+      changed: () => this.update(devicesChanged, controller.report()),
+      notice: (key, label) => this.update(reportDevice, key, label),
+    }, this.signal);
+    // A button must never contradict its device, not even until the next draw.
+    this.subscribe(({ devices: { inputs } }, { devices: { inputs: before } }) => {
+      if (inputs.microphone.wanted !== before.microphone.wanted || inputs.camera.wanted !== before.camera.wanted) draw();
+    });
+  }
+
+  /** @param {Effect} effect */
+  #run(effect) {
+    const { session, controller } = this;
+    switch (effect.type) {
+      case "device": return controller.dispatch(effect.event);
+      case "deliver": return session.deliver(effect.id, effect.packets);
+      case "attributes": return session.send({ updateMetadata: { attributes: effect.attributes } });
+      case "listAll": return session.listAll();
+      case "takeAudio": return this.audio.take();
+      case "cue": return playCue(effect.name, controller);
+      case "chime": return chime(controller);
+      case "focus": return focus(...effect.ids);
+      case "fullScreen": return setFullScreen(effect.on);
+      case "watch":
+        this.#watchTimer ||= setTimeout(() => {
+          this.#watchTimer = 0;
+          session.watch(this.state.stage.sizes);
+        }, WATCH_DELAY);
+    }
+  }
+
+  parts() { return this.feature?.parts?.() ?? {}; }
+
+  /** @param {string} name of a reaction */
+  react(name) { react(this, this.session, name); }
+
+  /** The Leave button, for which a feature may have a question. */
+  requestLeave() {
+    if (this.feature?.leave) this.feature.leave();
+    else this.leave();
+  }
+
+  leave() { this.controller.dispatch({ type: "leave" }); }
+
+  /** Without the clipboard, the user can read the link. */
+  async copyInvitation() {
+    const { invitation } = this.state.meeting;
+    try {
+      await navigator.clipboard.writeText(invitation);
+      this.update(notify, t("copied"));
+    } catch {
+      this.update(notify, invitation);
+    }
   }
 }

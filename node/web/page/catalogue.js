@@ -49,6 +49,7 @@ const RIGHT_TO_LEFT = /[\p{Script=Arabic}\p{Script=Hebrew}\p{Script=Syriac}\p{Sc
 export function fill(text, values, language) {
   const n = Number(values.n), plural = typeof text !== "string";
   const sentence = plural ? text[new Intl.PluralRules(language).select(n)] ?? text.other ?? "" : text;
+  if (!sentence.includes("{")) return sentence;
   return sentence.replace(/(\bde )?\{(\w+)\}/g, (_, preposition = "", name) => {
     const value = plural && name === "n" ? n.toLocaleString(language) : String(values[name] ?? "");
     const elided = preposition && language === "fr" && FRENCH_VOWEL.test(value.normalize("NFD"));

@@ -32,13 +32,6 @@ export const millis = (n) => (Number.isFinite(n) ? t("ms", { n: number(n, n < 10
 // clock formats a time of day, in the browser's variant of the language.
 export const clock = (date) => date.toLocaleTimeString(navigator.languages.find((tag) => tag.startsWith(language)) ?? language, { timeStyle: "short" });
 
-// translate inserts texts into elements with data-t (text), data-t-label or data-t-hint.
-export function translate(root) {
-  for (const e of root.querySelectorAll("[data-t]")) e.textContent = t(e.dataset.t);
-  for (const e of root.querySelectorAll("[data-t-label]")) e.setAttribute("aria-label", t(e.dataset.tLabel));
-  for (const e of root.querySelectorAll("[data-t-hint]")) e.placeholder = t(e.dataset.tHint);
-}
-
 // failure returns the text for an error. Messages of the server and the browser are in English, and go to the console.
 export function failure(err) {
   const { kind, text = "" } = err;

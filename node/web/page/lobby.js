@@ -1,154 +1,173 @@
-// The form before the meeting: name, room, devices and region.
-import { millis, t } from "./i18n.js";
-import { byRegion, list, probe } from "./client/regions.js";
-import { capital, memory } from "./names.js";
+// @ts-check
+// The way into a call. Every entry module, app.js or that of a feature, creates one Lobby, which starts the calls.
+import { memory } from "./browser/storage.js";
+import { Call } from "./call.js";
+import { order } from "./client/regions.js";
+import { failure, t } from "./i18n.js";
 import { isOpenInTab } from "./media/audiotab.js";
-import { Preview } from "./preview.js";
+import { isGranted } from "./media/capture.js";
+import { Controller } from "./media/controller.js";
+import { playCue } from "./media/cues.js";
+import { chosenRegion, editFields, initialLobby, measureRegions, showForm, submitForm } from "./state/lobby.js";
+import { loadPreferences } from "./state/preferences.js";
+import { Store } from "./state/store.js";
+import { callView } from "./ui/call/screen.js";
+import { lobbyView } from "./ui/lobby.js";
+import { draw, focus, mount } from "./ui/render.js";
 
-const $ = (id) => document.getElementById(id);
+/** @import { Fields, LobbyState } from "./state/lobby.js" */
+/** @import { Failure } from "./state/model/model.js" */
 
-export class Lobby {
-  constructor(extension, controller, onJoin) {
-    const { wish, needsToken, fixed = [] } = extension;
-    this.fixed = fixed;
+/**
+ * @typedef {Fields & {region: string}} Choice what the user has entered in the form
+ *
+ * @typedef {object} Admission
+ * @property {string} token
+ * @property {string} [room] identifies the meeting, if the form does not
+ * @property {string} [title] defaults to the room name
+ * @property {string} [invitation] a link with which others can join; without one, the page offers none
+ * @property {import("./media/controller.js").Call["renew"]} [renew] for a token that no longer works after an outage
+ *
+ * @typedef {object} Extension what an entry module supplies
+ * @property {Partial<Choice>} wish the form's initial values
+ * @property {(keyof Fields)[]} editable the fields that the user can and must fill in
+ * @property {() => import("./ui/lobby.js").LobbyParts} [lobbyParts] is a view
+ * @property {() => string} [room] what Admission.room will be
+ * @property {(choice: Choice) => Promise<Admission | null>} admit may take minutes, during which the preview continues;
+ *   null cancels the join
+ * @property {(call: Call) => import("./call.js").Feature | undefined} [started] called when the user has entered
+ * @property {(why: Failure | null, call: Call) => void} [ended] replaces the return to the form; why is null if the user
+ *   has left
+ * @property {(raised: boolean) => Promise<unknown>} [raiseHand] for tokens that cannot update their own attributes
+ * @property {(call: Call) => Promise<unknown>} [startSubtitles]
+ * @property {(message: {id: string, identity: string}) => Promise<unknown>} [deleteMessage] offered to moderators
+ */
+
+const REMEMBERED = /** @type {const} */ (["name", "room"]);
+const DEVICES = /** @type {const} */ (["camera", "microphone"]);
+
+/** @extends {Store<LobbyState>} */
+export class Lobby extends Store {
+  /** @type {Call | undefined} */
+  call;
+  #extension;
+
+  /**
+   * The form stays hidden until show is called.
+   * @param {Extension} extension
+   */
+  constructor(extension) {
+    const controller = new Controller(), { wish, editable } = extension;
+    const [name, room] = REMEMBERED.map((field) => wish[field] || (memory.get(field) ?? ""));
+    const fields = { name, room, token: wish.token ?? "" };
+    super(initialLobby({ fields, editable, devices: controller.report(), wantedRegion: wish.region ?? "" }));
+    this.#extension = extension;
     this.controller = controller;
-    this.nodes = [];
-    this.regions = [];
-    this.wanted = wish.region || "";
-    this.onJoin = onJoin;
-    $("name").value = wish.name || memory.get("name") || "";
-    $("room").value = wish.room || memory.get("room") || "";
-    $("token").value = wish.token || "";
-    $("token-part").hidden = !needsToken;
-    $("room").hidden = $("room").labels[0].hidden = fixed.includes("room");
-    $("name").readOnly = fixed.includes("name");
-    this.preview = new Preview(controller);
-    $("join").addEventListener("submit", (event) => {
-      event.preventDefault();
-      this.submit();
+    controller.observe({
+      changed: () => this.set({ devices: controller.report() }),
+      notice: (key, label) => this.set({ deviceNotice: t(key, { label }) }),
     });
-    this.room = extension.room ?? (() => $("room").value.trim());
-    $("room").addEventListener("input", () => this.checkTabs());
-    addEventListener("focus", () => this.checkTabs());
-    this.measured = this.measure();
+    addEventListener("focus", () => this.#checkTabs());
+    /** Resolves when every region has been probed. */
+    this.measured = measureRegions(this);
+    mount(/** @type {HTMLElement} */ (document.getElementById("call")), () =>
+      [lobbyView(this, extension.lobbyParts), callView(this.call)]);
+    Object.assign(globalThis, { maille: this }); // for the browser's console, and for the browser tests
   }
 
-  // show shows the form again, with the reason as a text, which can be an error.
-  show(sentence = "", problem = false) {
+  /**
+   * Shows the form, and opens the devices that the browser already allows. Others wait for a click, so that users know why
+   * they are asked.
+   * @param {string} [message]
+   * @param {boolean} [failed] the message is an error
+   */
+  show(message = "", failed = false) {
+    const { controller } = this, { fields, editable } = this.state;
     document.title = `${t("product")} – ${t("joinTitle")}`;
-    $("lobby").hidden = false;
-    this.busy(false);
-    this.say(sentence, problem);
-    this.preview.show();
-    this.checkTabs();
-    if (sentence) $("join").querySelector("h1").focus();
-    else (["name", "room"].map($).find((input) => !input.value && !input.hidden) || $("go")).focus();
+    this.update(showForm, message, failed);
+    controller.dispatch({ type: "preview", shown: true });
+    for (const input of DEVICES) {
+      isGranted(input).then((granted) => granted && controller.dispatch({ type: "granted", input }));
+    }
+    this.#checkTabs();
+    focus(message ? "join-title" : REMEMBERED.find((field) => editable.includes(field) && !fields[field]) ?? "go");
   }
-
-  async checkTabs() { $("other-tab").hidden = !await isOpenInTab(this.room()); }
 
   hide() {
-    $("lobby").hidden = true;
-    this.preview.hide();
+    this.set({ shown: false });
+    this.controller.dispatch({ type: "preview", shown: false });
   }
 
-  say(sentence, problem) {
-    const p = $("problem");
-    p.textContent = sentence;
-    p.hidden = !sentence;
-    p.classList.toggle("calm", !problem);
+  /** Only the user can turn them on again. */
+  turnOffDevices() {
+    for (const input of DEVICES) this.controller.dispatch({ type: "want", input, on: false });
   }
 
-  busy(on) {
-    $("go").disabled = on;
-    $("go").textContent = t(on ? "joining" : "join");
+  /** @param {typeof DEVICES[number]} input */
+  deviceLabel(input) { return this.controller.device(input)?.label; }
+
+  /**
+   * Plays a tone, unless the user has turned them off.
+   * @param {import("./state/call.js").Cue} name
+   */
+  cue(name) {
+    if (loadPreferences(this.#room).sounds) playCue(name, this.controller);
   }
 
-  complain(input, key) {
-    this.say(t(key), true);
-    input.setAttribute("aria-invalid", "true");
-    input.setAttribute("aria-describedby", "problem");
-    input.addEventListener("input", () => {
-      input.removeAttribute("aria-invalid");
-      input.removeAttribute("aria-describedby");
-    }, { once: true });
-    input.focus();
+  get #room() { return this.#extension.room?.() ?? this.state.fields.room.trim(); }
+
+  /** @param {Partial<Fields>} changes */
+  edit(changes) {
+    this.update(editFields, changes);
+    if ("room" in changes) this.#checkTabs();
   }
 
+  async #checkTabs() {
+    this.set({ otherTab: await isOpenInTab(this.#room) });
+  }
+
+  /** Returns the nodes to connect to, for the region that is chosen now. */
+  nodes() {
+    const { nodes, wantedRegion } = this.state, { url, region = wantedRegion } = chosenRegion(this.state) ?? {};
+    return { bases: order(url, location.origin, nodes), regions: nodes, region };
+  }
+
+  /** Joins, unless a field is missing. */
   async submit() {
-    const name = $("name").value.trim(), room = $("room").value.trim(), token = $("token").value.trim();
-    const overlong = [$("name"), $("room")].find((input) => input.validity.tooLong);
-    if (overlong) return overlong.reportValidity();
-    if (!name) return this.complain($("name"), "nameMissing");
-    if (!room && !$("room").hidden) return this.complain($("room"), "roomMissing");
-    if (!$("token-part").hidden && !token) return this.complain($("token"), "tokenMissing");
-    for (const [field, value] of Object.entries({ name, room })) if (!this.fixed.includes(field)) memory.set(field, value);
-    this.say("");
-    this.busy(true);
-    return this.onJoin({ name, room, token, region: this.chosen()?.region ?? this.wanted });
-  }
-
-  // take returns the region, which the user can change while waiting to be admitted.
-  take() {
-    const { url, region = this.wanted } = this.chosen() ?? {};
-    return { url, region, regions: this.nodes };
-  }
-
-  chosen() {
-    const radio = document.querySelector("input[name=region]:checked");
-    return radio ? this.regions[Number(radio.value)] : undefined;
-  }
-
-  // measure lists the regions, and adds the round-trip time of each when it is known.
-  async measure() {
-    this.nodes = await list();
-    this.regions = byRegion(this.nodes);
-    const box = $("region-list");
-    box.replaceChildren(...this.regions.map((r, i) => {
-      const label = document.createElement("label");
-      label.className = "choice";
-      const radio = Object.assign(document.createElement("input"), { type: "radio", name: "region", value: String(i) });
-      radio.addEventListener("change", () => { this.touched = true; });
-      const place = document.createElement("span");
-      place.textContent = capital(r.region);
-      const detail = document.createElement("span");
-      detail.className = "detail";
-      Object.assign(r, { radio, detail });
-      describe(r, t("measuring"));
-      label.append(radio, place, detail);
-      return label;
-    }));
-    $("regions").hidden = this.regions.length < 2;
-    const wanted = this.regions.find((r) => r.region === this.wanted);
-    if (wanted) {
-      wanted.radio.checked = true;
-      this.touched = true;
+    this.update(submitForm);
+    const { fields, editable, missing } = this.state;
+    if (missing) return focus(missing);
+    const choice = { name: fields.name.trim(), room: fields.room.trim(), token: fields.token.trim() };
+    for (const field of REMEMBERED) if (editable.includes(field)) memory.set(field, choice[field]);
+    if (!("RTCPeerConnection" in window)) return this.show(t("noWebRTC"), true);
+    try {
+      const admission = await this.#extension.admit({ ...choice, region: this.nodes().region });
+      if (admission) this.#start(choice.room, admission);
+      else this.set({ joining: false });
+    } catch (err) {
+      this.show(failure(err), true);
     }
-    await Promise.all(this.regions.map(async (r) => {
-      await probe(r);
-      this.draw(r);
-      this.prefer();
-    }));
-    const best = this.nearest();
-    if (best) this.draw(best, true);
   }
 
-  draw(r, nearest = false) {
-    const far = Number.isNaN(r.rtt) ? t("away") : millis(r.rtt);
-    describe(r, far, nearest ? t("nearest") : "");
+  /**
+   * @param {string} room
+   * @param {Admission} admission
+   */
+  #start(room, admission) {
+    this.call?.leave();
+    // The user can change the region while they wait to be admitted.
+    const extension = this.#extension, nodes = this.nodes();
+    const call = this.call = new Call({ room, admission, nodes, extension, controller: this.controller });
+    call.subscribe(({ entered }, before) => entered && !before.entered && this.set({ shown: false }));
+    call.join(admission.renew, (why) => {
+      this.call = undefined;
+      draw();
+      if (!call.state.entered) this.show(why ? failure(why) : "", true);
+      else if (extension.ended) extension.ended(why, call);
+      else this.show(why ? failure(why) : t("left1"));
+    });
+    this.measured.then(() => {
+      call.session.addNodes(this.state.nodes, order(nodes.bases[0], location.origin, this.state.nodes));
+    });
   }
-
-  nearest() {
-    return this.regions.filter((r) => !Number.isNaN(r.rtt)).sort((a, b) => a.rtt - b.rtt)[0];
-  }
-
-  prefer() {
-    const best = this.nearest();
-    if (best && !this.touched) best.radio.checked = true;
-  }
-}
-
-// describe sets the text next to a region's name.
-function describe(r, ...facts) {
-  r.detail.textContent = facts.filter(Boolean).join(" · ");
 }

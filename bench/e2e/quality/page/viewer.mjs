@@ -11,9 +11,8 @@ export function gridSize() {
  * @param {object} client
  * @param {{width: number, height: number}} size
  */
-export function resize(client, { width, height }) {
-  Object.assign(client.remote("sender", "camera").element.style, { width: `${width}px`, height: `${height}px` });
-  client.session.on.change();
+export function resize(client, size) {
+  client.resize("sender", "camera", size);
 }
 
 /**

@@ -1,5 +1,6 @@
 // @ts-check
 // The client of the meeting service's HTTP API, with failover between nodes.
+import { sleep } from "../../../web/page/client/sleep.js";
 
 /**
  * @typedef {object} Session
@@ -84,24 +85,6 @@ export const codeOf = (err) => (err instanceof ApiError ? err.code : "");
 
 /** @param {unknown} err */
 export const isTransient = (err) => ["unreachable", "unavailable", "rate_limited"].includes(codeOf(err));
-
-/**
- * Resolves after a delay, or as soon as the signal aborts.
- * @param {number} ms
- * @param {AbortSignal} [signal]
- * @returns {Promise<void>}
- */
-export function sleep(ms, signal) {
-  return new Promise((resolve) => {
-    const wake = () => {
-      clearTimeout(timer);
-      signal?.removeEventListener("abort", wake);
-      resolve();
-    };
-    const timer = setTimeout(wake, signal?.aborted ? 0 : ms);
-    signal?.addEventListener("abort", wake);
-  });
-}
 
 /**
  * Makes one request.

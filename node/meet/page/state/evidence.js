@@ -19,7 +19,7 @@ import { editionsOf } from "./editions.js";
  * @property {{text: string, time: number}[]} [superseded]
  * @property {boolean} [unreconciled]
  * @property {number[]} [gaps]
- * @property {import("../polls/results.js").Result[]} [votes]
+ * @property {import("./polls/results.js").Result[]} [votes]
  */
 
 /**

@@ -1,8 +1,9 @@
 // @ts-check
 // The files of a meeting as its hosts see them: the list, the links that share them, and the attendance list.
+import { sleep } from "../../../web/page/client/sleep.js";
 import { t } from "../../../web/page/i18n.js";
 import { Store } from "../../../web/page/state/store.js";
-import { POLL_INTERVAL, POLL_TIMEOUT, isTransient, sleep } from "../client/api.js";
+import { POLL_INTERVAL, POLL_TIMEOUT, isTransient } from "../client/api.js";
 import { attendanceRows, csv } from "./attendancefile.js";
 import { callsOf } from "./calls.js";
 import { transcriptOf } from "./evidence.js";

@@ -1,8 +1,9 @@
 // @ts-check
 // The choice of the page's language.
+import { memory } from "../../../web/page/browser/storage.js";
 import { LANGUAGES } from "../../../web/page/catalogue.js";
 import { language, t } from "../../../web/page/i18n.js";
-import { capital, memory } from "../../../web/page/names.js";
+import { capital } from "../../../web/page/state/names.js";
 import { openDialog } from "../../../web/page/ui/dialogs.js";
 import { memo } from "../../../web/page/ui/elements.js";
 import { box, button } from "../../../web/page/ui/widgets.js";

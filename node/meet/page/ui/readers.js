@@ -3,7 +3,7 @@
 import { t } from "../../../web/page/i18n.js";
 import { h, memo } from "../../../web/page/ui/elements.js";
 import { box, hint } from "../../../web/page/ui/widgets.js";
-import { resultLine } from "../polls/results.js";
+import { resultLine } from "../state/polls/results.js";
 import { entriesOf, summaryOf } from "../state/evidence.js";
 import { formatDuration } from "../state/format.js";
 import { doubtMark, doubtNotice, excerptPanel, excerptToggle } from "./evidence.js";

@@ -29,3 +29,6 @@ export function identify({ userAgent = "", maxTouchPoints = 0 } = {}) {
 }
 
 export const platform = identify(globalThis.navigator);
+
+/** Reports whether the tab is in the background. */
+export const isHidden = () => Boolean(globalThis.document?.hidden);

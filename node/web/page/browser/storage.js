@@ -1,11 +1,12 @@
 // @ts-check
-// Storage that survives a reload, and that no other tab changes. A browser can block it, or have no space left.
+// The browser's storage. A browser can block it, or have no space left. A choice then lasts until the page closes.
 
-export const tabMemory = {
+/** @param {() => Storage} storage even naming it throws if it is blocked */
+const guarded = (storage) => ({
   /** @param {string} key */
   get(key) {
     try {
-      return sessionStorage.getItem(`maille.${key}`);
+      return storage().getItem(`maille.${key}`);
     } catch {
       return null;
     }
@@ -16,7 +17,13 @@ export const tabMemory = {
    */
   set(key, value) {
     try {
-      sessionStorage.setItem(`maille.${key}`, value);
-    } catch { /* the choice lasts until the page closes */ }
+      storage().setItem(`maille.${key}`, value);
+    } catch { /* see above */ }
   },
-};
+});
+
+/** For every tab and every later visit. */
+export const memory = guarded(() => localStorage);
+
+/** Survives a reload, and no other tab changes it. */
+export const tabMemory = guarded(() => sessionStorage);

@@ -1,6 +1,7 @@
 // @ts-check
 // Reports videos whose decoder takes frames without an error and produces nothing. A decoder that fails, or that lacks
 // a keyframe after packet loss, requests keyframes instead. Only the node can tell those apart (node/rtc/decoding).
+import { isHidden } from "../browser/platform.js";
 
 /** In ms, between two samples of a video that has not shown a frame yet. */
 const SAMPLE_INTERVAL = 200;
@@ -72,7 +73,7 @@ export class DecoderWatch {
    */
   async #sample(sid, track, video) {
     const receiver = this.#session.subscriber?.pc.getReceivers().find((r) => r.track === track);
-    const report = document.hidden ? undefined : await receiver?.getStats().catch(() => undefined); // closed meanwhile
+    const report = isHidden() ? undefined : await receiver?.getStats().catch(() => undefined); // closed meanwhile
     const verdict = video.judge([...report?.values() ?? []].find(({ type }) => type === "inbound-rtp"));
     if (verdict === "unknown" || this.#videos.get(sid) !== video) return;
     this.#videos.set(sid, null);

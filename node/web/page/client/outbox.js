@@ -1,49 +1,38 @@
 // @ts-check
-// Keeps the user's chat messages until a node has acknowledged them.
-import { write } from "./chat.js";
-
-const PENDING_LIMIT = 20;
+// Keeps messages, each of one or more reliable packets, until a node has acknowledged them. They survive a new session.
 
 /**
- * @typedef {object} Message
+ * @typedef {object} Entry
  * @property {string} id
- * @property {string} text
- * @property {number} timestamp
- * @property {"pending" | "sent" | "failed"} delivery
+ * @property {object[]} packets
  * @property {number} sequence of its last packet in the current session, or 0
  * @property {number} sentAt when the room first carried it, or 0
+ *
+ * @typedef {{id: string, delivered: boolean, sentAt: number}} Receipt
  */
 
 export class Outbox {
-  /** @type {Message[]} */
-  #messages = [];
+  /** @type {Entry[]} */
+  #entries = [];
   #send;
-  #onChange;
+  #onReceipt;
 
   /**
    * @param {(packet: object) => number} send returns the packet's sequence number, or 0 without a connection
-   * @param {(message: Message) => void} onChange
+   * @param {(receipt: Receipt) => void} onReceipt called once for each message
    */
-  constructor(send, onChange) {
+  constructor(send, onReceipt) {
     this.#send = send;
-    this.#onChange = onChange;
+    this.#onReceipt = onReceipt;
   }
 
-  get #pending() { return this.#messages.filter(({ delivery }) => delivery === "pending"); }
-
   /**
+   * The caller limits the number of messages without a receipt.
    * @param {string} id
-   * @param {string} text
-   * @param {number} now
-   * @returns {boolean} false if too many messages are pending
+   * @param {object[]} packets
    */
-  add(id, text, now) {
-    if (this.#pending.length >= PENDING_LIMIT) return false;
-    /** @type {Message} */
-    const message = { id, text, timestamp: now, delivery: "pending", sequence: 0, sentAt: 0 };
-    this.#messages = [...this.#pending, message];
-    this.#onChange(message);
-    return true;
+  add(id, packets) {
+    this.#entries.push({ id, packets, sequence: 0, sentAt: 0 });
   }
 
   /**
@@ -51,26 +40,31 @@ export class Outbox {
    * @param {number} now
    */
   flush(now) {
-    for (const message of this.#pending.filter(({ sequence }) => !sequence)) {
-      message.sequence = write(message.text, message.id, message.timestamp).map(this.#send).at(-1) ?? 0;
-      if (message.sequence) message.sentAt ||= now;
+    for (const entry of this.#entries.filter(({ sequence }) => !sequence)) {
+      entry.sequence = entry.packets.map((packet) => this.#send(packet)).at(-1) ?? 0;
+      if (entry.sequence) entry.sentAt ||= now;
     }
   }
 
   /** @param {number} sequence the last packet that would survive the node */
   acknowledge(sequence) {
-    for (const message of this.#pending) {
-      if (message.sequence && message.sequence <= sequence) this.#onChange(Object.assign(message, { delivery: "sent" }));
-    }
+    this.#settle(this.#entries.filter((entry) => entry.sequence && entry.sequence <= sequence), true);
   }
 
-  /** Gives up the pending messages, because the node rejects them. */
-  forbid() {
-    for (const message of this.#pending) this.#onChange(Object.assign(message, { delivery: "failed" }));
-  }
+  /** Gives up the messages, because the node rejects them. */
+  forbid() { this.#settle(this.#entries, false); }
 
-  /** Makes flush send the pending messages again, in a new session. */
+  /** Makes flush send the messages again, in a new session. */
   rejoined() {
-    for (const message of this.#pending) message.sequence = 0;
+    for (const entry of this.#entries) entry.sequence = 0;
+  }
+
+  /**
+   * @param {Entry[]} settled
+   * @param {boolean} delivered
+   */
+  #settle(settled, delivered) {
+    this.#entries = this.#entries.filter((entry) => !settled.includes(entry));
+    for (const { id, sentAt } of settled) this.#onReceipt({ id, delivered, sentAt });
   }
 }

@@ -1,7 +1,6 @@
 // @ts-check
 // Makes the publishing connection carry what the model has captured. It decides nothing, and opens and closes no device.
 import { Source } from "./messages.js";
-import { INPUTS } from "../state/model/inputs.js";
 import { candidates, EncoderLoad, prefer } from "./codecs.js";
 import { demanded, describe } from "./encodings.js";
 
@@ -36,7 +35,7 @@ export const SOURCES = { microphone: Source.MICROPHONE, camera: Source.CAMERA, s
 const LOAD_INTERVAL = 2000;
 
 /** @param {number} source */
-const inputOf = (source) => INPUTS.find((name) => SOURCES[name] === source);
+const inputOf = (source) => /** @type {InputName[]} */ (Object.keys(SOURCES)).find((name) => SOURCES[name] === source);
 
 export class Publications {
   /** @type {Map<number, {capture?: Capture, muted: boolean, keep: boolean}>} by source */
@@ -211,10 +210,10 @@ export class Publications {
     return { source, publication, input: inputOf(source) };
   }
 
-  /** @param {{cid: string, track: {sid: string, muted: boolean}}} response to an AddTrack request */
+  /** @param {import("./messages.js").TrackPublishedResponse} response to an AddTrack request */
   confirmed({ cid, track }) {
     const publication = [...this.#published.values()].find((p) => p.streams.some((stream) => stream.cid === cid));
-    if (!publication) return;
+    if (!publication || !track) return;
     publication.info = track;
     publication.confirmed = true;
     if (publication.muted !== track.muted) this.#reportMute(publication);

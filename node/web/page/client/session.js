@@ -1,431 +1,450 @@
-// One session: makes each attempt to join or resume that the model asks for, and handles the messages of the node.
-import { Action, Outcome, ParticipantState, Reason, Target } from "./messages.js";
-import { Socket, Refused, query } from "./socket.js";
-import { Publisher, Subscriber } from "./peers.js";
-import { Roster } from "./roster.js";
+// @ts-check
+// One participant's stay in a room: it makes each attempt to join or resume that its owner asks for, and handles the
+// node's messages. It knows nothing of the page, so the load probe and the connection test use it alone.
 import { DataLine } from "./data.js";
 import { DecoderWatch } from "./decoders.js";
-import { isLost } from "./disconnection.js";
-import { Publications } from "./publications.js";
-import { NODE_FAILURES } from "../state/model/connection.js";
+import { NODE_FAILURES } from "./failures.js";
+import { Action, Outcome, Reason, Target } from "./messages.js";
 import { Outbox } from "./outbox.js";
-import { noteServerTime, serverTime } from "./servertime.js";
+import { inAudience, maySendData } from "./participant.js";
+import { PeerPair } from "./peerpair.js";
+import { Publications } from "./publications.js";
+import { Roster } from "./roster.js";
+import { noteServerTime } from "./servertime.js";
+import { sleep } from "./sleep.js";
+import { Refused, Socket, query } from "./socket.js";
 import { Stats, worst } from "./stats.js";
 import { Subscriptions } from "./subscriptions.js";
 import { Watchdog } from "./watchdog.js";
-import { HAND, Tempo, readReaction, writeReaction } from "../floor.js";
-import { STOPPED, readStatus } from "../transcript.js";
-import { fromServer, partOf } from "../webinar.js";
-import * as chat from "./chat.js";
 
-const MEDIA_TIMEOUT = 15000; // ms for both peer connections to come up
-const GRACE = 3000; // ms that a peer connection may be disconnected and silent before we act
-const ABSENCE_TIMEOUT = 15000; // ms in which the participants of a failed node resume
-const GATHERING_TIME = 3000; // ms after a move in which the others arrive, perhaps in mid-sentence
+/** @import { DataPacket, DataPacketInit, JoinResponse, SignalRequestInit, SignalResponse } from "./messages.js" */
+/** @import { Participant, Quality } from "./participant.js" */
+
+/**
+ * A report on the session. It is never changed afterwards.
+ * @typedef {object} Room
+ * @property {string} name
+ * @property {Participant} self
+ * @property {ReadonlyMap<string, Participant>} participants by identity, the user first
+ * @property {boolean} short participants lacks those of a crowd who only listen; see listAll
+ * @property {number} count includes them
+ * @property {boolean} recording
+ * @property {boolean} recovering the session is not connected
+ * @property {boolean} moving the node has sent the user to another room, where they have not arrived yet
+ * @property {ReadonlyMap<string, MediaStreamTrack>} media the received tracks, by sid
+ * @property {MediaStreamTrack[]} audible the tracks to play
+ * @property {ReadonlySet<string>} paused the sids of the videos that the node holds back for lack of bandwidth
+ * @property {Quality} quality of the user's connection
+ * @property {{rtt: number, protocol: string, up: Flow, down: Flow, quality: Quality}} connection rtt is in ms
+ * @property {ReadonlyMap<string, Reception>} reception by track sid
+ * @property {number} signalRtt in ms, or 0
+ *
+ * @typedef {{bitrate: number, loss: number}} Flow in bit/s, and from 0 to 1; NaN until it is measured
+ * @typedef {Flow & {width: number, height: number, fps: number, buffer: number, freeze: number}} Reception
+ * @typedef {{region: string, node: string, url: string}} NodeInfo
+ *
+ * @typedef {object} Handlers
+ * @property {(event: import("../state/model/model.js").Event) => void} event the owner decides whether to reconnect
+ * @property {() => void} changed the session has another Room to report
+ * @property {(joined: Participant[], left: Participant[]) => void} arrivals
+ * @property {(packet: DataPacket) => void} packet
+ * @property {(receipt: import("./outbox.js").Receipt) => void} receipt for a message that deliver has accepted
+ * @property {() => void} measured the statistics are new
+ */
+
+/** In ms, in which the participants of a failed node resume. */
+const ABSENCE_TIMEOUT = 15_000;
+/** In ms after a move, in which the others arrive, perhaps in mid-sentence. */
+const GATHERING_TIME = 3000;
+/** In ms. An ICE restart shows in the connection's state only once its checks begin. */
+const RESTART_DELAY = 300;
+const LEAVE = { leave: { reason: Reason.CLIENT_INITIATED, action: Action.DISCONNECT } };
+const NO_FEATURES = { sharedAudio: false, fullRoster: false, dataReceipts: false, recordsChat: false };
+
+const ignore = () => {};
 
 export class Session {
-  // bases are the URLs of nodes, the wanted one first; regions all that are known. on has event(event) for the model,
-  // change(), came(joined, left), chat(message), reaction(identity, name), media(),
-  // reactionTotals(counts), serverMessage(topic, payload), moved(), measured(), transcribed(identity, segments).
-  constructor({ bases, regions, token, region, on }) {
-    Object.assign(this, { token, region, on });
-    this.regions = regions;
+  roster = new Roster();
+  subscriptions = new Subscriptions();
+  /** @type {Map<string, MediaStreamTrack>} by sid */
+  media = new Map();
+  /** @type {Socket | null} */
+  socket = null;
+  /** @type {{base: string, since: number, attempt: AbortController} | null} the socket that is being opened */
+  opening = null;
+  /** Whether the first join has succeeded. */
+  begun = false;
+  recovering = false;
+  ended = false;
+  /** @type {PeerPair | null} */
+  #peers = null;
+  /** @type {JoinResponse | undefined} */
+  #terms;
+  /** @type {Set<string>} */
+  #paused = new Set();
+  #recording = false;
+  #moving = false;
+  #gatheredAt = 0;
+  /** The URL of a node that has confirmed the loss of ours. */
+  #witness = "";
+  /** @type {Watchdog | undefined} */
+  #watchdog;
+  #region;
+  #outbox;
+  #decoders;
+
+  /**
+   * @param {object} options
+   * @param {string[]} options.bases the URLs of nodes, the wanted one first
+   * @param {NodeInfo[]} options.regions all known nodes
+   * @param {string} options.token
+   * @param {string} [options.region]
+   * @param {Partial<Handlers>} [options.on]
+   */
+  constructor({ bases, regions, token, region = "", on }) {
     this.bases = bases;
-    this.recording = false;
-    this.transcription = STOPPED;
-    this.roster = new Roster();
-    this.media = new Map(); // MediaStreamTracks by track sid
-    this.paused = new Set(); // track sids that the node holds back for want of bandwidth
-    this.subscriptions = new Subscriptions();
-    this.chat = new chat.Reader();
-    this.data = new DataLine((packet) => this.packet(packet));
-    this.outbox = new Outbox((packet) => this.data.send(packet), (message) => on.chat({ ...message, from: this.roster.me }));
-    this.publications = new Publications((r) => this.send(r), on.event);
-    this.tempo = new Tempo();
-    this.stats = new Stats(() => this, () => this.media, () => on.measured());
-    this.decoders = new DecoderWatch(this);
-    this.begun = false; // the first join has worked
-    this.recovering = false;
-    this.moving = false; // the node has sent the user to another room, where they have not arrived yet
-    this.ended = false;
+    this.regions = regions;
+    this.token = token;
+    this.#region = region;
+    /** @type {Handlers} */
+    this.on = { event: ignore, changed: ignore, arrivals: ignore, packet: ignore, receipt: ignore, measured: ignore, ...on };
+    this.data = new DataLine((/** @type {DataPacket} */ packet) => this.on.packet(packet));
+    this.#outbox = new Outbox((packet) => this.data.send(packet), (receipt) => this.on.receipt(receipt));
+    this.publications = new Publications((request) => this.send(request), (event) => this.on.event(event));
+    this.stats = new Stats(() => this, () => this.media, () => this.on.measured());
+    this.#decoders = new DecoderWatch(this);
   }
 
-  send(...requests) { for (const request of requests) this.socket?.send(request); }
+  get publisher() { return this.#peers?.publisher; }
 
-  // connect makes one attempt, and throws Refused. It joins if the node cannot resume the session.
+  get subscriber() { return this.#peers?.subscriber; }
+
+  /** Those of the media node. An older one announces some only after its first message. */
+  get #features() { return this.socket?.features ?? NO_FEATURES; }
+
+  get recordsChat() { return this.#features.recordsChat; }
+
+  /** @returns {Room} */
+  report() {
+    const { self, participants, short, count } = this.roster;
+    const connection = /** @type {Room["connection"]} */ (this.stats.mine);
+    return {
+      name: this.#terms?.room?.name ?? "", self, participants, short, count, recording: this.#recording,
+      recovering: this.recovering, moving: this.#moving, media: this.media, paused: this.#paused,
+      audible: this.subscriptions.audible(this.media), connection, reception: this.stats.pictures,
+      quality: /** @type {Quality} */ (worst(self.quality, connection.quality)), signalRtt: this.socket?.rtt ?? 0,
+    };
+  }
+
+  /** @param {SignalRequestInit[]} requests are dropped without a socket */
+  send(...requests) {
+    for (const request of requests) this.socket?.send(request);
+  }
+
+  /**
+   * Subscribes to exactly these videos.
+   * @param {Map<string, import("./subscriptions.js").Size>} sizes by track sid
+   */
+  watch(sizes) { this.send(...this.subscriptions.watch(sizes)); }
+
+  /** Completes a short roster. */
+  listAll() {
+    if (!this.roster.short || inAudience(this.roster.self)) return;
+    this.roster.short = false;
+    this.send({ fullRoster: {} });
+    this.on.changed();
+  }
+
+  /**
+   * Sends a packet that is only of use now.
+   * @param {DataPacketInit} packet
+   * @returns {boolean} false without a connection
+   */
+  sendPacket(packet) { return !this.recovering && this.data.send(packet) > 0; }
+
+  /**
+   * Sends a message, if necessary after an outage, and reports the outcome with a receipt.
+   * @param {string} id
+   * @param {DataPacketInit[]} packets
+   */
+  deliver(id, packets) {
+    this.#outbox.add(id, packets);
+    this.#flush();
+  }
+
+  #flush() {
+    if (this.recovering || this.ended) return;
+    if (maySendData(this.roster.self)) this.#outbox.flush(Date.now());
+    else this.#outbox.forbid();
+    if (!this.#features.dataReceipts) this.#acknowledge(this.data.sequence ?? 0);
+  }
+
+  /** @param {number} sequence */
+  #acknowledge(sequence) {
+    this.data.acknowledged = Math.max(this.data.acknowledged ?? 0, sequence);
+    this.#outbox.acknowledge(sequence);
+  }
+
+  /**
+   * Makes one attempt, and throws Refused. It joins if the node cannot resume the session.
+   * @param {boolean} resume
+   */
   async connect(resume) {
     this.recovering = true;
     this.socket?.close();
     this.socket = null;
-    this.grace = null;
+    this.#peers?.cancelGrace();
     this.data.hold();
     this.publications.hold(true);
+    this.on.changed();
     try {
-      if (!(resume && this.publisher && !this.publications.pending && await this.resume())) await this.start();
+      const resumed = resume && this.#peers && !this.publications.pending && await this.#resume(this.#peers);
+      if (!resumed) await this.#start();
     } catch (err) {
-      this.moving = false; // from here on, it is an outage
-      this.elsewhere(err);
+      this.#moving = false; // from here on, it is an outage
+      if (NODE_FAILURES.includes(Object(err).kind)) this.bases = [...this.bases.slice(1), this.bases[0]];
+      this.on.changed();
       throw err;
     }
     if (this.ended) return;
     this.begun = true;
-    this.recovering = this.moving = false;
-    this.watchdog ??= new Watchdog(this);
-    this.flush();
+    this.recovering = this.#moving = false;
+    this.#watchdog ??= new Watchdog(this);
+    this.#flush();
+    this.on.changed();
   }
 
-  async start() {
-    this.dropLine();
-    try {
-      await this.join();
-    } catch (err) {
-      // The server then chooses another media node.
-      if (err.kind === "media" && !this.begun) this.send({ leave: { reason: 1, action: Action.DISCONNECT } });
-      this.dropLine();
-      throw err;
-    }
+  /** Gives up a socket that was being opened on a network that has changed. */
+  abandonAttempt() {
+    if (this.begun) this.opening?.attempt.abort();
   }
 
-  // abandonAttempt gives up a socket that was being opened on a network that has changed.
-  abandonAttempt() { if (this.begun) this.opening?.attempt.abort(); }
-
-  // addNodes adds the nodes that had not been probed when the user joined, so that the session can fail over to them.
+  /**
+   * Adds the nodes that had not been probed when the user joined, so that the session can fail over to them.
+   * @param {NodeInfo[]} regions
+   * @param {string[]} bases
+   */
   addNodes(regions, bases) {
     this.regions = regions;
     this.bases = [...new Set([...this.bases, ...bases])];
   }
 
-  // elsewhere tries the next node if that can help.
-  elsewhere(err) {
-    if (NODE_FAILURES.includes(err.kind)) this.bases.push(this.bases.shift());
-  }
-
-  // failOver abandons a node that the node at base has lost too, and reconnects through base.
-  failOver(base) {
-    this.witness = base;
+  /**
+   * Abandons a node that another one has lost too, and reconnects through that one.
+   * @param {string} witness its URL
+   */
+  failOver(witness) {
+    this.#witness = witness;
     if (this.opening) this.opening.attempt.abort();
-    else this.socket.end();
+    else this.socket?.end();
   }
 
-  async join() {
-    const began = performance.now(), socket = await this.open();
-    const { join, leave } = socket.first;
-    if (!join && leave) throw leave.action === Action.DISCONNECT ? new Refused("left", String(leave.reason)) : new Refused("busy");
-    if (!join) throw new Refused("node");
-    const moved = this.terms && this.terms.room?.name !== join.room?.name;
-    this.terms = join;
-    if (moved) this.forgetRoom();
-    this.sid = join.participant.sid;
-    this.roster.reset(join.participant, join.otherParticipants);
-    this.roster.short = socket.features.fullRoster;
-    this.roster.total = (join.room?.numParticipants ?? 0) + 1;
-    this.recording = Boolean(join.room?.activeRecording);
-    this.transcription = STOPPED;
-    this.media.clear();
-    this.paused.clear();
-    this.subscriptions = new Subscriptions();
-    this.subscriptions.connected(socket.features);
-    this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
-    this.data.reset();
-    this.outbox.rejoined();
-    this.on.change(); // applies the permissions before anything is published
-    this.connectPeers(join.iceServers, performance.now() - began);
-    socket.keepAlive(join.pingInterval, join.pingTimeout);
-    await this.up();
-  }
-
-  // forgetRoom keeps the messages that were written for one room out of the next.
-  forgetRoom() {
-    this.outbox.forbid();
-    this.chat = new chat.Reader();
-    this.gatheredAt = performance.now() + GATHERING_TIME;
-    this.on.moved();
-  }
-
-  async open(resume) {
-    if (this.witness) this.bases = [...new Set([this.witness, ...this.bases.slice(1), this.bases[0]])];
-    this.witness = null;
-    this.opening = { base: this.bases[0], since: performance.now(), attempt: new AbortController() };
-    const socket = await Socket.open(this.bases[0], query(this.token, this.region, resume), {
-      message: (m) => this.socket === socket && this.receive(m),
-      close: () => this.socket === socket && this.lost(),
-    }, this.opening.attempt.signal).finally(() => { this.opening = null; });
+  /** @param {string} [sid] of the session to resume */
+  async #open(sid) {
+    if (this.#witness) this.bases = [...new Set([this.#witness, ...this.bases.slice(1), this.bases[0]])];
+    this.#witness = "";
+    const { base, attempt } = this.opening = { base: this.bases[0], since: performance.now(), attempt: new AbortController() };
+    /** @type {Socket} */
+    const socket = await Socket.open(base, query(this.token, this.#region, sid), {
+      message: (/** @type {SignalResponse} */ message) => this.socket === socket && this.#receive(message),
+      close: () => this.socket === socket && this.#lost(),
+    }, attempt.signal).finally(() => { this.opening = null; });
     if (this.ended) {
       socket.close();
-      throw new Refused("left", "1");
+      throw new Refused("left", String(Reason.CLIENT_INITIATED));
     }
     this.socket = socket;
     return socket;
   }
 
-  connectPeers(iceServers, setupMs) {
-    const send = (r) => this.send(r);
-    const publisher = new Publisher(iceServers, send, (s) => this.publisher === publisher && this.peerState(s), setupMs);
-    const subscriber = new Subscriber(iceServers, send, (s) => this.subscriber === subscriber && this.peerState(s),
-      (tracks) => this.arrived(tracks), (bytes, reliable) => this.data.receive(bytes, reliable));
-    this.publisher = publisher;
-    this.subscriber = subscriber;
-    this.data.attach(publisher.reliable);
-    publisher.reliable.onopen = () => this.flush();
-    // A node that ends the session closes the channel too, and its reason may arrive later.
-    publisher.reliable.onclose = () => setTimeout(() => this.publisher === publisher && this.lost(true), GRACE);
-    this.publications.attach(publisher, this.terms.enabledPublishCodecs.map(({ mime }) => mime));
-  }
-
-  peersUp() {
-    return [this.publisher, this.subscriber].every((p) => p && p.pc.connectionState === "connected") && !this.publisher.restarting;
-  }
-
-  // up waits until the peer connections are connected.
-  up() {
-    if (this.peersUp()) return Promise.resolve();
-    return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => settle(new Refused("media")), MEDIA_TIMEOUT);
-      const settle = (err) => {
-        clearTimeout(timer);
-        this.waiter = null;
-        if (err) reject(err);
-        else resolve();
-      };
-      this.waiter = settle;
-    });
-  }
-
-  peerState(state) {
-    if (this.peersUp()) this.grace = null;
-    if (this.waiter) {
-      if (this.peersUp()) this.waiter();
-      else if (state === "failed") this.waiter(new Refused("media"));
-    } else if (state === "failed") {
-      this.lost();
-    } else if (state === "disconnected") {
-      this.grace = Symbol();
-      for (const { pc } of [this.publisher, this.subscriber]) this.awaitRecovery(pc, this.grace);
+  async #start() {
+    this.#disconnect();
+    try {
+      await this.#join();
+    } catch (err) {
+      if (Object(err).kind === "media" && !this.begun) this.send(LEAVE); // the server then chooses another media node
+      this.#disconnect();
+      throw err;
     }
   }
 
-  // awaitRecovery reports a lost connection, unless that grace period has been cancelled or replaced.
-  async awaitRecovery(pc, grace) {
-    const lost = await isLost(pc, () => new Promise((resolve) => setTimeout(resolve, GRACE)));
-    if (!lost || this.grace !== grace) return;
-    this.grace = null;
-    this.lost();
+  async #join() {
+    const start = performance.now(), socket = await this.#open();
+    const { join, leave } = /** @type {SignalResponse} */ (socket.first);
+    if (!join && leave?.action === Action.DISCONNECT) throw new Refused("left", String(leave.reason));
+    if (!join?.participant) throw new Refused(leave ? "busy" : "node");
+    if (this.#terms && this.#terms.room?.name !== join.room?.name) {
+      this.#outbox.forbid(); // what was written for one room must stay out of the next
+      this.#gatheredAt = performance.now() + GATHERING_TIME;
+    }
+    this.#terms = join;
+    this.roster.reset(join.participant, join.otherParticipants);
+    this.roster.short = this.#features.fullRoster;
+    this.roster.total = (join.room?.numParticipants ?? 0) + 1;
+    this.#recording = Boolean(join.room?.activeRecording);
+    this.media = new Map();
+    this.#paused = new Set();
+    this.subscriptions = new Subscriptions();
+    this.subscriptions.connected(this.#features);
+    this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
+    this.data.reset();
+    this.#outbox.rejoined();
+    this.on.changed(); // lets the owner apply the permissions before anything is published
+
+    const peers = this.#peers = new PeerPair(join.iceServers, performance.now() - start, {
+      send: (request) => this.send(request),
+      data: (bytes, reliable) => this.data.receive(bytes, reliable),
+      writable: () => this.#flush(),
+      lost: (rejoin) => this.#lost(rejoin),
+      tracks: (tracks) => {
+        this.media = tracks;
+        this.on.changed();
+      },
+    });
+    this.data.attach(peers.publisher.reliable);
+    this.publications.attach(peers.publisher, join.enabledPublishCodecs.map(({ mime }) => mime));
+    socket.keepAlive(join.pingInterval, join.pingTimeout);
+    await peers.connected();
   }
 
-  arrived(tracks) {
-    this.media = tracks;
-    this.on.media();
+  /**
+   * @param {PeerPair} peers
+   * @returns {Promise<boolean>} whether the node continues the session. If not, it accepts a new join immediately.
+   */
+  async #resume(peers) {
+    const socket = await this.#open(this.roster.self.sid), first = /** @type {SignalResponse} */ (socket.first);
+    const { leave, reconnect } = first, { subscriptions, publications } = this;
+    if (leave?.action === Action.DISCONNECT) throw new Refused("left", String(leave.reason));
+    if (leave) return false;
+    this.roster.short = this.#features.fullRoster;
+    if (this.roster.short) this.#dropUnconfirmed();
+    subscriptions.connected(this.#features);
+    if (!reconnect) this.#receive(first);
+    socket.keepAlive(this.#terms?.pingInterval, this.#terms?.pingTimeout);
+    this.send({
+      syncState: {
+        ...peers.state, subscription: subscriptions.state, sharedAudio: subscriptions.shared,
+        publishTracks: publications.state, datachannelReceiveStates: this.data.states(),
+      },
+    });
+    peers.restart(reconnect?.iceServers ?? []);
+    publications.resumed();
+    const tracks = this.roster.remoteTracks();
+    this.send(...subscriptions.hear(tracks), ...subscriptions.resumed(tracks));
+    await sleep(RESTART_DELAY);
+    if (socket.ended) throw new Refused("unreachable");
+    await peers.connected();
+    this.data.resend(reconnect?.lastMessageSeq ?? 0);
+    publications.hold(false);
+    return true;
   }
 
-  receive(m) {
-    if (this.socket.features.dataReceipts && (this.may.talk || partOf(this.self) === "audience")) this.data.retry();
-    if (m.pongResp) return noteServerTime(m.pongResp); // several arrive each second, and none needs a redraw
-    if (m.answer) this.publisher.answered(m.answer).then(() => this.peerState());
-    else if (m.offer) this.subscriber.offered(m.offer);
-    else if (m.mediaSectionsRequirement) this.publisher.negotiate();
-    else if (m.trickle) this.trickled(m.trickle);
-    else if (m.update) this.updated(m.update.participants);
-    else if (m.roomUpdate) this.roomUpdated(m.roomUpdate.room);
-    else if (m.trackPublished) this.publications.confirmed(m.trackPublished);
-    else if (m.leave) this.told(m.leave);
-    else if (m.mute) this.publications.moderated(m.mute);
-    else if (m.speakersChanged) this.roster.speakers(m.speakersChanged.speakers);
-    else if (m.connectionQuality) this.roster.qualities(m.connectionQuality.updates);
-    else if (m.streamStateUpdate) this.streams(m.streamStateUpdate.streamStates);
-    else if (m.subscribedQualityUpdate) this.publications.demand(m.subscribedQualityUpdate);
-    else if (m.refreshToken) this.token = m.refreshToken;
-    else if (m.trackUnpublished) this.publications.unpublished(m.trackUnpublished.trackSid);
-    else if (m.requestResponse) this.responded(m.requestResponse);
-    else if (m.dataReceipt) this.acknowledged(m.dataReceipt.sequence);
-    this.on.change();
+  /** Removes those whom a short roster no longer includes after a resume, because they get no updates. */
+  #dropUnconfirmed() {
+    const { socket, roster } = this, before = roster.others();
+    setTimeout(() => {
+      if (this.socket !== socket || !roster.short) return;
+      // Only an update from the node replaces the attributes.
+      const stale = before.filter(({ identity, attributes }) => roster.participants.get(identity)?.attributes === attributes);
+      roster.remove(stale.map(({ identity }) => identity));
+      this.#rosterChanged([], stale);
+    }, ABSENCE_TIMEOUT);
   }
 
-  roomUpdated(room) {
-    this.recording = Boolean(room?.activeRecording);
-    this.roster.total = room?.numParticipants ?? 0;
+  /** @param {SignalResponse} message */
+  #receive(message) {
+    const { roster, publications } = this, peers = this.#peers;
+    // The node acknowledges an audience's reactions, even while it may send nothing else.
+    if (this.#features.dataReceipts && (maySendData(roster.self) || inAudience(roster.self))) this.data.retry();
+    if (message.pongResp) noteServerTime(message.pongResp);
+    else if (message.answer) peers?.answered(message.answer);
+    else if (message.offer) peers?.subscriber.offered(message.offer);
+    else if (message.mediaSectionsRequirement) peers?.publisher.negotiate();
+    else if (message.trickle) peers?.trickled(message.trickle.candidateInit, message.trickle.target === Target.SUBSCRIBER);
+    else if (message.trackPublished) publications.confirmed(message.trackPublished);
+    else if (message.trackUnpublished) publications.unpublished(message.trackUnpublished.trackSid);
+    else if (message.mute) publications.moderated(message.mute);
+    else if (message.subscribedQualityUpdate) publications.demand(message.subscribedQualityUpdate);
+    else if (message.refreshToken) this.token = message.refreshToken;
+    else if (message.dataReceipt) this.#acknowledge(message.dataReceipt.sequence);
+    else if (message.requestResponse) this.#responded(message.requestResponse);
+    else if (message.leave) this.#dismissed(message.leave);
+    else this.#receiveChange(message);
   }
 
-  // listAll completes a short roster.
-  listAll() {
-    if (!this.roster.short || partOf(this.self) === "audience") return;
-    this.roster.short = false;
-    this.send({ fullRoster: {} });
+  /** @param {SignalResponse} message one that changes the Room */
+  #receiveChange({ update, roomUpdate, speakersChanged, connectionQuality, streamStateUpdate }) {
+    if (update) {
+      const { joined, left } = this.roster.update(update.participants);
+      return this.#rosterChanged(joined, left);
+    }
+    if (roomUpdate) {
+      this.#recording = Boolean(roomUpdate.room?.activeRecording);
+      this.roster.total = roomUpdate.room?.numParticipants ?? 0;
+    } else if (speakersChanged) {
+      this.roster.speakers(speakersChanged.speakers);
+    } else if (connectionQuality) {
+      this.roster.qualities(connectionQuality.updates);
+    } else if (streamStateUpdate) {
+      const paused = this.#paused = new Set(this.#paused);
+      for (const { trackSid, state } of streamStateUpdate.streamStates) paused[state ? "add" : "delete"](trackSid);
+    } else {
+      return;
+    }
+    this.on.changed();
   }
 
-  responded({ reason, message, addTrack }) {
+  /**
+   * @param {Participant[]} joined
+   * @param {Participant[]} left
+   */
+  #rosterChanged(joined, left) {
+    const { roster } = this;
+    if (inAudience(roster.self)) roster.short = true;
+    if (!maySendData(roster.self)) this.#outbox.forbid();
+    this.send(...this.subscriptions.hear(roster.remoteTracks(), performance.now() < this.#gatheredAt));
+    this.on.changed();
+    if (joined.length || left.length) this.on.arrivals(joined, left);
+  }
+
+  /** @param {import("./messages.js").RequestResponse} response */
+  #responded({ reason, message, addTrack }) {
     if (reason === Outcome.OK || reason === Outcome.QUEUED) return;
     console.warn("request refused:", message);
     if (addTrack) this.publications.refused(addTrack.cid);
   }
 
-  acknowledged(sequence) {
-    this.data.acknowledged = Math.max(this.data.acknowledged, sequence);
-    this.outbox.acknowledge(sequence);
-  }
-
-  trickled({ candidateInit, target }) {
-    let init;
-    try {
-      init = JSON.parse(candidateInit);
-    } catch {
-      return;
-    }
-    if (init && init.candidate) (target === Target.SUBSCRIBER ? this.subscriber : this.publisher).candidate(init);
-  }
-
-  updated(infos) {
-    const { joined, left } = this.roster.update(infos);
-    if (partOf(this.self) === "audience") this.roster.short = true;
-    if (!this.may.talk) this.outbox.forbid();
-    this.send(...this.subscriptions.hear(this.roster.remoteTracks(), performance.now() < this.gatheredAt));
-    if (joined.length || left.length) this.on.came(joined, left);
-    this.on.media();
-  }
-
-  streams(states) {
-    for (const { trackSid, state } of states) {
-      if (state) this.paused.add(trackSid);
-      else this.paused.delete(trackSid);
-    }
-  }
-
-  packet(packet) {
-    const status = readStatus(packet), { transcription } = packet;
-    if (status) {
-      this.transcription = status;
-      this.on.change();
-    }
-    if (transcription) this.on.transcribed(transcription.transcribedParticipantIdentity, transcription.segments);
-    const message = this.chat.read(packet);
-    if (message) this.on.chat({ ...message, timestamp: serverTime() });
-    const topic = packet.user?.topic ?? "", payload = fromServer(packet, topic);
-    if (payload && topic) this.on.serverMessage(topic, payload);
-    else if (payload?.type === "reactionTotals") this.on.reactionTotals(payload.data);
-    if (packet.user && !packet.user.topic) this.reacted(packet.participantIdentity, readReaction(packet.user.payload));
-  }
-
-  reacted(from, name) {
-    if (name && this.roster.people.has(from) && this.tempo.allows(from, performance.now())) this.on.reaction(from, name);
-  }
-
-  // react sends a reaction and returns whether that worked.
-  react(name) {
-    const from = this.roster.me;
-    if (!this.tempo.allows(from, performance.now())) return true;
-    if (this.recovering || !this.data.send({ participantIdentity: from, user: { payload: writeReaction(name) } })) return false;
-    this.on.reaction(from, name);
-    return true;
-  }
-
-  // raise raises or lowers the hand. The node sends the change to everybody, also to us.
-  raise(up) {
-    this.send({ updateMetadata: { attributes: { [HAND]: up ? new Date(serverTime()).toISOString() : "" } } });
-  }
-
-  get self() { return this.roster.people.get(this.roster.me); }
-
-  get may() {
-    const p = this.self && this.self.permission;
-    return { raise: !p || p.canUpdateMetadata, talk: !p || p.canPublishData };
-  }
-
-  get quality() { return worst(this.self?.quality, this.stats.mine.quality); }
-
-  // say queues a chat message, and returns false if too many are waiting.
-  say(text) {
-    const queued = this.outbox.add(crypto.getRandomValues(new Uint32Array(3)).join("-"), text, serverTime());
-    this.flush();
-    return queued;
-  }
-
-  flush() {
-    if (this.recovering || this.ended) return;
-    if (this.may.talk) this.outbox.flush(Date.now());
-    else this.outbox.forbid();
-    if (!this.socket.features.dataReceipts) this.acknowledged(this.data.sequence); // an older node sends none
-  }
-
-  // watch subscribes to exactly these videos, given as sizes by track sid.
-  watch(sizes) { this.send(...this.subscriptions.watch(sizes)); }
-
-  told({ action, reason }) {
-    this.moving = action === Action.RECONNECT && reason === Reason.MIGRATION;
+  /** @param {import("./messages.js").LeaveRequest} request */
+  #dismissed({ action, reason }) {
+    this.#moving = action === Action.RECONNECT && reason === Reason.MIGRATION;
+    this.on.changed();
     if (action === Action.DISCONNECT) this.on.event({ type: "dismissed", why: { kind: "left", text: String(reason) } });
-    else this.lost(action === Action.RECONNECT);
+    else this.#lost(action === Action.RECONNECT);
     this.socket?.close(); // fails an attempt that is running
-    this.waiter?.(new Refused("unreachable"));
+    this.#peers?.failAttempt(new Refused("unreachable"));
   }
 
-  lost(rejoin = false) {
+  #lost(rejoin = false) {
     if (rejoin) this.socket?.close();
-    this.waiter?.(new Refused("unreachable"));
+    this.#peers?.failAttempt(new Refused("unreachable"));
     if (!this.ended) this.on.event({ type: "lost", rejoin });
   }
 
-  // resume returns whether the node goes on with the session. If not, it takes a new join at once.
-  async resume() {
-    const socket = await this.open(this.sid);
-    const { leave, reconnect } = socket.first;
-    if (leave) {
-      if (leave.action === Action.DISCONNECT) throw new Refused("left", String(leave.reason));
-      return false;
-    }
-    this.roster.short = socket.features.fullRoster;
-    if (this.roster.short) this.dropUnconfirmed();
-    this.subscriptions.connected(socket.features);
-    if (!reconnect) this.receive(socket.first);
-    socket.keepAlive(this.terms.pingInterval, this.terms.pingTimeout);
-    const { offer, answer } = this.subscriber.last || {};
-    this.send({
-      syncState: {
-        offer, answer, subscription: this.subscriptions.state, publishTracks: this.publications.state,
-        sharedAudio: this.subscriptions.shared, datachannelReceiveStates: this.data.states(),
-        dataChannels: [
-          ...[this.publisher.reliable, this.publisher.lossy].map((c) => ({ label: c.label, id: c.id || 0, target: Target.PUBLISHER })),
-          ...[...this.subscriber.channels.values()].map((c) => ({ label: c.label, id: c.id, target: Target.SUBSCRIBER })),
-        ],
-      },
-    });
-    if (reconnect) for (const p of [this.publisher, this.subscriber]) p.configure(reconnect.iceServers);
-    this.publisher.negotiate(true);
-    this.publications.resumed();
-    const tracks = this.roster.remoteTracks();
-    this.send(...this.subscriptions.hear(tracks), ...this.subscriptions.resumed(tracks));
-    await new Promise((resolve) => setTimeout(resolve, 300)); // an ICE restart shows in the state only once checks begin
-    if (socket.ended) throw new Refused("unreachable");
-    await this.up();
-    this.data.resend(reconnect ? reconnect.lastMessageSeq : 0);
-    this.publications.hold(false);
-    return true;
-  }
-
-  // dropUnconfirmed removes those whom a short roster no longer includes after a resume, because they get no updates.
-  dropUnconfirmed() {
-    const { socket, roster } = this, before = roster.list();
-    setTimeout(() => {
-      if (this.socket !== socket || !roster.short) return;
-      const stale = before.filter((person) => roster.people.get(person.identity) === person);
-      this.updated(stale.map(({ sid }) => ({ sid, state: ParticipantState.DISCONNECTED })));
-      this.on.change();
-    }, ABSENCE_TIMEOUT);
-  }
-
-  dropLine() {
-    for (const p of [this.publisher, this.subscriber]) if (p) p.close();
-    if (this.socket) this.socket.close();
-    this.socket = this.publisher = this.subscriber = null;
+  #disconnect() {
+    this.#peers?.close();
+    this.socket?.close();
+    this.socket = this.#peers = null;
     this.publications.attach(null);
   }
 
-  // close ends the session. If the user has left, it tells the node.
+  /** @param {boolean} left the user has left, which the node is told */
   close(left) {
-    if (left) this.send({ leave: { reason: 1, action: Action.DISCONNECT } });
+    if (left) this.send(LEAVE);
     this.ended = true;
-    this.grace = null;
     this.stats.stop();
-    this.decoders.stop();
-    this.watchdog?.stop();
-    this.waiter?.(new Refused("left", "1"));
-    this.dropLine();
+    this.#decoders.stop();
+    this.#watchdog?.stop();
+    this.#peers?.failAttempt(new Refused("left", String(Reason.CLIENT_INITIATED)));
+    this.#disconnect();
   }
 }

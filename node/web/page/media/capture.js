@@ -1,6 +1,6 @@
 // @ts-check
 // Opens cameras, microphones and screens, and lists the devices.
-import { memory } from "../names.js";
+import { memory } from "../browser/storage.js";
 import { platform } from "../browser/platform.js";
 
 /** @import { Device, DeviceKind, InputName } from "../state/model/model.js" */

@@ -2,10 +2,9 @@
 // The one owner of the page's devices and connection. It passes every event through the model, and acts on the result.
 import { INPUTS } from "../state/model/inputs.js";
 import { initialState, step } from "../state/model/model.js";
-import { memory } from "../names.js";
 import { close, listDevices, loadFilter, open, problemOf, settingsOf } from "./capture.js";
 import { platform } from "../browser/platform.js";
-import { tabMemory } from "../browser/storage.js";
+import { memory, tabMemory } from "../browser/storage.js";
 
 /** @import { Effect, Event, Failure, InputName, State } from "../state/model/model.js" */
 /** @import { Capture } from "./capture.js" */
@@ -80,6 +79,22 @@ export class Controller {
 
   /** @param {InputName} name */
   #capture(name) { return this.#captures.get(this.state.inputs[name].capture); }
+
+  /** @returns {import("../state/call.js").Devices} */
+  report() {
+    const [microphone, camera, screen] = INPUTS.map((name) => this.track(name));
+    return { ...this.state, tracks: { microphone, camera, screen } };
+  }
+
+  /**
+   * Handles a choice of the user that the browser remembers for later visits.
+   * @param {Extract<Event, {type: "want" | "choose" | "filter"}>} event
+   */
+  choose(event) {
+    if (event.type === "choose") memory.set(`${event.kind}-id`, event.device);
+    else memory.set(event.type === "filter" ? `${event.input}-filter` : event.input, event.on ? "on" : "off");
+    this.dispatch(event);
+  }
 
   async listDevices() { this.dispatch({ type: "devices", devices: await listDevices() }); }
 

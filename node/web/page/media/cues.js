@@ -2,7 +2,6 @@
 // Short tones on the selected speaker.
 import { route } from "./playback.js";
 import { speaker } from "../state/model/inputs.js";
-import { isOn } from "../options.js";
 
 /** @import { Controller } from "./controller.js" */
 
@@ -14,12 +13,12 @@ const CUE_INTERVAL = 10_000;
 const playedAt = new Map();
 
 /**
- * Plays a cue, unless the user has turned them off.
+ * The caller checks whether the user wants cues.
  * @param {keyof typeof CUES} name
  * @param {Controller} controller
  */
-export function cue(name, controller) {
-  if (!isOn("sounds") || Date.now() - (playedAt.get(name) ?? 0) < CUE_INTERVAL) return;
+export function playCue(name, controller) {
+  if (Date.now() - (playedAt.get(name) ?? 0) < CUE_INTERVAL) return;
   playedAt.set(name, Date.now());
   chime(controller, CUES[name], 0.08, 0.2);
 }

@@ -1,7 +1,6 @@
 // @ts-check
 // Blurs a camera's background. Only composed frames reach the output track, so a failure freezes it and reveals nothing.
 import { loadAsset } from "../../browser/assets.js";
-import { element } from "../../dom.js";
 import { loadSegmenter } from "./segmenter.js";
 
 /** @import { Capture, Filter } from "../capture.js" */
@@ -41,7 +40,7 @@ function within(ms, promise) {
   });
 }
 
-const newCanvas = () => /** @type {CanvasRenderingContext2D} */ (element("canvas").getContext("2d"));
+const newCanvas = () => /** @type {CanvasRenderingContext2D} */ (document.createElement("canvas").getContext("2d"));
 
 /**
  * @param {CanvasRenderingContext2D} target
@@ -97,7 +96,8 @@ function startClock(url) {
  * @returns {Capture}
  */
 function blur(segmenter, capture, failed) {
-  const video = element("video", { muted: true, playsInline: true, srcObject: new MediaStream([capture.track]) });
+  const video = document.createElement("video");
+  Object.assign(video, { muted: true, playsInline: true, srcObject: new MediaStream([capture.track]) });
   const composer = new Composer();
   /** @type {Worker | undefined} */
   let clock;

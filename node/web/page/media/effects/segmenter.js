@@ -1,7 +1,6 @@
 // @ts-check
 // Finds the person in a frame, with MediaPipe's selfie model on LiteRT. It uses only the CPU, so it survives a reset of
 // the graphics driver, and works on virtual desktops.
-import { element } from "../../dom.js";
 
 const LIBRARIES = "/assets/libraries/";
 /** The model's input and output, in pixels. */
@@ -18,7 +17,8 @@ export async function loadSegmenter() {
   await (runtime.getGlobalLiteRtPromise() ?? runtime.loadLiteRt(`${LIBRARIES}litert_wasm_compat_internal.js`));
   const model = await runtime.loadAndCompile(`${LIBRARIES}selfie_segmentation_landscape.tflite`,
     { accelerator: "wasm" });
-  const canvas = element("canvas", { width: WIDTH, height: HEIGHT }), colours = new Float32Array(3 * WIDTH * HEIGHT);
+  const canvas = Object.assign(document.createElement("canvas"), { width: WIDTH, height: HEIGHT });
+  const colours = new Float32Array(3 * WIDTH * HEIGHT);
   const pen = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d", { willReadFrequently: true }));
   pen.globalCompositeOperation = "copy";
   return async (image) => {

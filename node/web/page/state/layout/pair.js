@@ -6,7 +6,7 @@ import { RATIO } from "./stage.js";
 const INSET_SHARE = 0.18, MIN_INSET = 128, MAX_INSET = 260;
 
 /**
- * @param {import("./seating.js").Picture[]} pictures
+ * @param {import("./pictures.js").Picture[]} pictures
  * @returns {string} the key of the other participant's tile, or "" unless there are just two, without a shared screen
  */
 export function partnerOf(pictures) {

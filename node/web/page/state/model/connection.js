@@ -1,5 +1,6 @@
 // @ts-check
 // The part of the model that decides when to connect, when to ask for a new token, and when a call is over.
+import { NODE_FAILURES } from "../../client/failures.js";
 import { Reason } from "../../client/messages.js";
 
 /** @import { Effect, Event, Failure, State } from "./model.js" */
@@ -37,8 +38,6 @@ const MEDIA_ATTEMPT_LIMIT = 3;
 /** In ms: how long a first join waits while the servers are busy, as when a whole audience arrives. */
 const BUSY_TIMEOUT = 120_000;
 const REFUSAL_LIMIT = 4;
-/** Failures that another node may not have. A browser that reports being offline may reach a local network. */
-export const NODE_FAILURES = ["unreachable", "offline", "busy", "silent", "blocked", "node"];
 /** The reasons for a disconnection that nobody intended. */
 const ACCIDENTS = [Reason.SERVER_SHUTDOWN, Reason.STATE_MISMATCH, Reason.SIGNAL_CLOSE, Reason.CONNECTION_TIMEOUT, Reason.MEDIA_FAILURE];
 

@@ -1,6 +1,6 @@
 // @ts-check
 // The page's one model of its devices and its connection: what the user asked for, what the browser has, and a pure step
-// that reconciles them. browser/controller.js feeds it events and carries out its effects.
+// that reconciles them. media/controller.js feeds it events and carries out its effects.
 import { applyToConnection, idleConnection, reconcileConnection } from "./connection.js";
 import { applyToInputs, closedInput, INPUTS, reconcileInputs, turnOff } from "./inputs.js";
 

@@ -1,0 +1,93 @@
+// Seeded calls in which the room changes and the user presses whatever the screen offers. A new control joins this test
+// by being drawn.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ParticipantState } from "../../../node/web/page/client/messages.js";
+import { editDraft, receiveMessage, removeMessage } from "../../../node/web/page/state/chat.js";
+import { showReaction } from "../../../node/web/page/state/reactions.js";
+import { windowChanged } from "../../../node/web/page/state/room.js";
+import { addSegments, setTranscription } from "../../../node/web/page/state/subtitles.js";
+import { callView } from "../../../node/web/page/ui/call/screen.js";
+import { seeded } from "../lib/random.mjs";
+import { TestCall, crowd, info } from "./pagecall.mjs";
+
+const SEEDS = 40, STEPS = 60, IDENTITIES = ["me", ...crowd(20)];
+/** These act on the browser or on the connection, and not on the state. */
+const OUTSIDE = ["copy", "devices-chime", "devices-close", "devices-open", "floating", "leave"];
+
+Object.assign(globalThis, {
+  document: { body: { dataset: {} }, getElementById: () => null }, navigator: { languages: ["en"] },
+  HTMLMediaElement: class {},
+});
+
+/** Returns the elements of a view, with whether each is shown. */
+function elementsOf(child, shown = true) {
+  if (Array.isArray(child)) return child.flatMap((item) => elementsOf(item, shown));
+  if (!child || typeof child !== "object") return [];
+  const { tag, props, children } = child.view?.() ?? child, visible = shown && !props.hidden;
+  return [{ tag, props, shown: visible }, ...elementsOf(children, visible)];
+}
+
+function actions(call, random) {
+  const coin = () => random.below(2) === 0, somebody = () => random.pick(IDENTITIES);
+  const message = () => ({ id: String(random.below(10)), from: somebody(), text: "www.example.org", edited: coin() });
+  return {
+    click() {
+      const buttons = elementsOf(callView(call))
+        .filter(({ tag, props, shown }) => tag === "button" && shown && props.onclick && !OUTSIDE.includes(props.id));
+      random.pick(buttons).props.onclick();
+    },
+    change: () => call.change(somebody(), {
+      camera: coin(), open: coin(), screen: random.below(6) === 0, permission: { canPublish: random.below(6) > 0 },
+      state: random.below(5) === 0 ? ParticipantState.DISCONNECTED : 0,
+      attributes: random.pick([
+        {}, { handRaisedAt: "2026-01-01T10:00:00Z" }, { "maille.interpreter": "true" }, { "maille.role": "host" },
+        { "maille.webinar": "audience" }, { "maille.webinar": "presenter" },
+      ]),
+    }),
+    speak: () => call.speak(somebody()),
+    resize: () => call.update(windowChanged, {
+      gridWidth: 300 + random.below(2000), gridHeight: 120 + random.below(1200), compact: coin(), narrow: coin(),
+      sideways: coin(), hidden: random.below(4) === 0, floating: coin(),
+    }),
+    hear: () => call.update(receiveMessage, message()),
+    remove: () => call.update(removeMessage, message()),
+    type: () => call.update(editDraft, "x".repeat(random.pick([0, 5, 9000]))),
+    react: () => call.update(showReaction, somebody(), "red-heart"),
+    transcribe: () => call.update(setTranscription, { state: random.pick(["running", "down", "stopped"]) }),
+    subtitle: () => call.update(addSegments, somebody(), [{ id: String(random.below(5)), text: "Words" }]),
+    move: () => call.join(info("me", { sid: `PA_${call.now}` }), crowd(random.below(20)), { name: random.pick(["main", "group"]) }),
+    wait: () => call.wait(random.pick([100, 3000, 40_000])),
+  };
+}
+
+function check(call) {
+  const { chat, stage, room, window } = call.state, unique = (list) => new Set(list).size === list.length;
+  const ids = elementsOf(callView(call)).flatMap(({ props }) => props.id ?? []), keys = chat.messages.map(({ key }) => key);
+  assert(unique(ids) && ids.includes("leave"), "an ID is drawn twice");
+  assert(unique(keys) && unique(stage.tiles.map(({ key }) => key)), "a message or a tile is shown twice");
+  assert(keys.every((key) => !chat.deleted.has(key)), "a deleted message is shown");
+  assert(chat.unread.every((key) => keys.includes(key)), "an unread message is missing");
+  assert(stage.tiles.every(({ participant }) => room.participants.get(participant.identity) === participant), "a tile is outdated");
+  const onScreen = stage.tiles.filter(({ received }) => received).flatMap(({ participant }) => participant.tracks);
+  for (const [sid, { width }] of stage.sizes) {
+    assert(onScreen.some((track) => track.sid === sid), "a video is requested that has no tile");
+    assert(!width || !window.hidden || window.floating, "a background tab receives video");
+  }
+  assert(stage.tiles.every(({ received, sid }) => !received || !sid || stage.sizes.has(sid)), "a tile gets no video");
+}
+
+test("the screen can be drawn after any sequence of events, agrees with the room, and comes to rest", () => {
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const random = seeded(seed), call = new TestCall(crowd(random.below(20)));
+    Object.assign(call, { extension: {}, parts: () => ({}), attempt: (action) => action(), react() {} });
+    const act = actions(call, random), weights = { ...Object.fromEntries(Object.keys(act).map((name) => [name, 1])), click: 6, change: 4 };
+    for (let step = 0; step < STEPS; step++) {
+      const name = random.weighted(weights);
+      assert.doesNotThrow(() => check(call, act[name]()), `seed ${seed}, step ${step}: ${name}`);
+    }
+    call.update(setTranscription, { state: "stopped" });
+    call.wait(60_000);
+    assert.deepEqual([call.notices, call.state.wakeAt], [[], Infinity], `seed ${seed}`);
+  }
+});

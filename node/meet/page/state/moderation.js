@@ -1,0 +1,176 @@
+// @ts-check
+// What hosts and co-hosts know about the running meeting, and their requests.
+import { t } from "../../../web/page/i18n.js";
+import { Feedback } from "../../../web/page/state/feedback.js";
+import { cue, notify, ring } from "../../../web/page/state/notices.js";
+import { Store } from "../../../web/page/state/store.js";
+import { Feed } from "./feed.js";
+import { titleOf } from "./format.js";
+import { HostControls, reportedValues } from "./hostcontrols.js";
+import { offersFor } from "./offers.js";
+import { describeRestrictions, hasNewKnock } from "./waitingroom.js";
+
+/** @import { Participant } from "../../../web/page/client/participant.js" */
+/** @import { CallState } from "../../../web/page/state/call.js" */
+/** @import { Visitor } from "./waitingroom.js" */
+
+/**
+ * @typedef {object} Status the response of the route /state
+ * @property {import("../client/api.js").Meeting} meeting
+ * @property {boolean} locked
+ * @property {boolean} [screening] new guests need approval although the link is open
+ * @property {boolean} screen_share
+ * @property {boolean} [webinar]
+ * @property {boolean} [chat_history]
+ * @property {string} [chat] who may write
+ * @property {Visitor[]} waiting
+ * @property {Visitor[]} [removed]
+ * @property {string} [interrupted_recording] the ID of one that has stopped by itself
+ *
+ * @typedef {object} State
+ * @property {Status} status
+ * @property {boolean} known the server has sent the status
+ * @property {string} interruption the ID of the interrupted recording that the user is told of, or ""
+ *
+ * @typedef {object} Abandoned what the last host would leave behind
+ * @property {boolean} storing a recording or a transcript
+ * @property {string} restrictions
+ */
+
+/**
+ * An interruption stays until it is dismissed or a recording starts, because a host who is presenting looks at another
+ * window. One from before the call is not reported.
+ * @param {State} state
+ * @param {Status} status
+ */
+function statusReceived(state, status) {
+  const id = status.interrupted_recording ?? "";
+  if (state.known && id !== (state.status.interrupted_recording ?? "")) state.interruption = id;
+  Object.assign(state, { status, known: true });
+}
+
+/** @extends {Store<State>} */
+export class Moderation extends Store {
+  /** Of the participant list. The controls have their own. */
+  feedback = new Feedback();
+  controls = new HostControls((route, body) => this.#feed.command(route, body),
+    () => reportedValues(this.state.status, this.call.state.subtitles.status));
+  /** @type {Feed<Status>} */
+  #feed;
+
+  /**
+   * @param {import("./context.js").MeetingContext} context
+   * @param {import("../../../web/page/state/callstore.js").CallStore} call
+   */
+  constructor(context, call) {
+    const status = { meeting: context.meeting, locked: false, screen_share: true, waiting: [] };
+    super({ status, known: false, interruption: "" });
+    this.context = context;
+    this.call = call;
+    this.#feed = new Feed(context.client, call, {
+      route: () => (this.moderates ? "/state" : ""),
+      watching: () => this.moderates,
+      receive: (/** @type {Status} */ response) => this.#receive(response),
+    });
+    call.subscribe((state, before) => this.#followCall(state, before));
+    this.#feed.start();
+  }
+
+  /** @returns {boolean} */
+  get moderates() { return this.call.state.room.self.role !== ""; }
+
+  /**
+   * @param {Readonly<CallState>} state
+   * @param {Readonly<CallState>} before
+   */
+  #followCall({ room: { self }, subtitles }, before) {
+    if (subtitles.status !== before.subtitles.status) this.controls.follow();
+    if (self.role === before.room.self.role) return;
+    this.call.update(notify, t(self.role ? "youAreCohost" : "youAreNotCohost"));
+    if (!self.role) this.set({ status: { ...this.state.status, waiting: [] } });
+  }
+
+  /** @param {Status} status */
+  #receive(status) {
+    const { call, state: before } = this, title = titleOf(status.meeting);
+    if (!this.moderates) return; // the user has lost their role since the request
+    this.update(statusReceived, status);
+    this.controls.follow();
+    if (hasNewKnock(status.waiting, before.status.waiting)) call.update(cue, "knock");
+    if (this.state.interruption && this.state.interruption !== before.interruption) call.update(ring);
+    if (title !== call.state.meeting.title) call.update(({ meeting }) => { meeting.title = title; });
+  }
+
+  dismissInterruption() { this.set({ interruption: "" }); }
+
+  /**
+   * @param {"admit" | "refuse"} decision
+   * @param {Visitor[]} visitors those on screen, so that "all" leaves out one who has arrived since
+   */
+  decide(decision, visitors) { return this.#feed.command(`/${decision}`, { ids: visitors.map(({ id }) => id) }); }
+
+  /** @param {Pick<Visitor, "id" | "name">} removed */
+  async readmit({ id, name }) {
+    await this.#feed.command("/readmit", { ids: [id] });
+    this.call.update(notify, t("readmitDone", { name }));
+  }
+
+  muteAll() { return this.#send("/mute", { all: true }, t("mutedAll")); }
+
+  lowerAll() { return this.#send("/lower", { all: true }, t("loweredAll")); }
+
+  /** @param {Participant} participant */
+  offersFor(participant) {
+    const { room, subtitles: { status } } = this.call.state, { speech } = this.context.session;
+    const separatesVoices = status.state === "stopped" ? speech?.room_microphones : status.roomMicrophones;
+    return offersFor(room.self, participant, Boolean(separatesVoices));
+  }
+
+  /**
+   * @param {import("./offers.js").Offer} offer
+   * @param {Participant} participant
+   */
+  async apply({ name: action, route, on }, { identity, name }) {
+    const holds = action === "hold", listed = holds || action === "remove";
+    const confirmation = holds && this.state.status.chat_history ? "holdDoneShared" : `${action}Done`;
+    await this.#send(route, listed ? { identity, name } : { identity, on }, t(confirmation, { name }));
+    if (holds) await this.#feed.refresh();
+  }
+
+  /**
+   * @param {string} route
+   * @param {object} body
+   * @param {string} confirmation
+   */
+  async #send(route, body, confirmation) {
+    await this.context.client.post(route, body);
+    this.call.update(notify, confirmation);
+  }
+
+  toggleRecording() {
+    return this.#feed.command(this.call.state.room.recording ? "/recording/stop" : "/recording/start");
+  }
+
+  endMeeting() { return this.context.client.post("/end"); }
+
+  unlock() { return this.context.client.post("/lock", { on: false }); }
+
+  /** Stops the recording and the transcript. Subtitles continue. */
+  async stopStoring() {
+    const { client } = this.context, { room, subtitles: { status } } = this.call.state;
+    if (status.transcript) await client.post("/transcription", { on: true, language: status.language });
+    if (room.recording) await client.post("/recording/stop");
+  }
+
+  /**
+   * @param {boolean} inGroups other rooms may then have participants, and hosts
+   * @returns {Abandoned | undefined} undefined if the user can leave without a question
+   */
+  abandonedByLeaving(inGroups) {
+    const { room: { self, participants, recording, recovering }, subtitles } = this.call.state;
+    const others = [...participants.values()].filter(({ identity }) => identity !== self.identity);
+    if (!self.role || recovering || others.some(({ role }) => role)) return undefined;
+    const storing = recording || subtitles.status.transcript, restrictions = describeRestrictions(this.state.status);
+    return others.length || storing || restrictions || inGroups ? { storing, restrictions } : undefined;
+  }
+}

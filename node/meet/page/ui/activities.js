@@ -1,0 +1,37 @@
+// @ts-check
+// The screen on which hosts prepare groups and polls, and get the results.
+import { t } from "../../../web/page/i18n.js";
+import { actionButton, box, feedbackArea, heading, hint } from "../../../web/page/ui/widgets.js";
+import { GroupPlan } from "../state/groups/plan.js";
+import { PollArchive } from "../state/polls/archive.js";
+import { saveFile } from "./download.js";
+import { planCard } from "./groups/plancard.js";
+import { hostScreen } from "./hostscreen.js";
+import { agendaView } from "./polls/agenda.js";
+import { showScreen } from "./shell.js";
+
+/** @param {import("../state/context.js").MeetingContext} context */
+export async function showActivities(context) {
+  const plan = new GroupPlan(context.client), archive = new PollArchive(context);
+  await Promise.all([plan.load(), archive.load()]);
+  if (context.signal.aborted) return;
+  showScreen(() => hostScreen("activities", context,
+    box("columns activity", planCard(plan, Boolean(context.session.provider)), pollsCard(archive))));
+}
+
+/** @param {PollArchive} archive */
+function pollsCard(archive) {
+  const { agenda } = archive, name = t("polls");
+  /** @param {"odt" | "csv"} extension */
+  function download(extension) {
+    const format = extension.toUpperCase();
+    return actionButton(agenda.feedback, format, {
+      id: `polls-${extension}`, class: "small", icon: "download", "aria-label": t("downloadAs", { name, format }),
+    }, async () => saveFile(await archive.file(extension)));
+  }
+  return box("card stack",
+    box("row spread", heading("h2", name), archive.closed.length > 0 && box("row", download("odt"), download("csv"))),
+    hint(t("pollsCardHint")),
+    feedbackArea(agenda.feedback),
+    agendaView(agenda, false));
+}

@@ -1,0 +1,71 @@
+// @ts-check
+// What hosts get in the participant list, and their alert about a recording that has stopped by itself.
+import { t } from "../../../../web/page/i18n.js";
+import { confirmed } from "../../../../web/page/ui/dialogs.js";
+import { h, memo } from "../../../../web/page/ui/elements.js";
+import { actionButton, box, button, feedbackArea, heading, hint } from "../../../../web/page/ui/widgets.js";
+import { describeRestrictions } from "../../state/waitingroom.js";
+import { waitingList } from "./waitingroom.js";
+
+/** @import { Moderation } from "../../state/moderation.js" */
+
+/**
+ * The part above the participants.
+ * @param {Moderation} moderation
+ */
+export function moderationView(moderation) {
+  const { feedback, state } = moderation;
+  return memo("moderation", [state, feedback.state], () => {
+    const restrictions = describeRestrictions(state.status);
+    return box("moderation stack tight",
+      feedbackArea(feedback),
+      waitingList(moderation),
+      removedList(moderation),
+      restrictions && hint(restrictions, { id: "restrictions" }),
+      box("row fill",
+        actionButton(feedback, t("muteAll"), { id: "mute-all", class: "small", icon: "mic-off" },
+          () => moderation.muteAll()),
+        actionButton(feedback, t("lowerAll"), { id: "lower-all", class: "small", icon: "hand" },
+          () => moderation.lowerAll())));
+  });
+}
+
+/** @param {Moderation} moderation */
+function removedList(moderation) {
+  const { removed = [] } = moderation.state.status;
+  return removed.length > 0 && box("removals stack tight",
+    heading("h3", t("removedList")),
+    h("ul", { id: "removed-list", role: "list" }, removed.map(({ id, name: given }) => {
+      const name = given || t("unnamed");
+      return h("li", { key: id, class: "row spread" },
+        h("span", { class: "lines" }, name),
+        actionButton(moderation.feedback, t("readmit"), {
+          key: `readmit ${id}`, class: "readmit plain small",
+          "aria-label": t("actionOn", { action: t("readmit"), name }),
+        }, () => moderation.readmit({ id, name })));
+    })));
+}
+
+/**
+ * @param {Moderation} moderation
+ * @param {import("../../../../web/page/client/participant.js").Participant} participant
+ * @returns {import("../../../../web/page/ui/call/people.js").Action[]}
+ */
+export const participantActions = (moderation, participant) => moderation.offersFor(participant).map((offer) => {
+  const { name } = participant, danger = offer.name === "remove";
+  async function run() {
+    const agreed = !danger || await confirmed(t("removeQuestion", { name }), t("removeConsequence"), t("remove"));
+    if (agreed) await moderation.apply(offer, participant);
+  }
+  return { label: t(offer.name), run, danger, direct: offer.route === "/floor" };
+});
+
+/**
+ * @param {Moderation} moderation
+ * @returns {import("../../../../web/page/ui/call/cards.js").Card}
+ */
+export const interruptionCard = (moderation) => ({
+  id: "recording-interrupted", level: "act", live: { role: "alert" },
+  text: moderation.state.interruption && t("recordingInterrupted"),
+  controls: button(t("dismiss"), { class: "small" }, () => moderation.dismissInterruption()),
+});

@@ -1,0 +1,73 @@
+// @ts-check
+// The participant list: its search, its order, and whose actions are shown.
+import { inAudience } from "../client/participant.js";
+import { language } from "../i18n.js";
+import { emit } from "./effects.js";
+import { marksOf } from "./names.js";
+import { listens } from "./permissions.js";
+
+/** @import { Participant } from "../client/participant.js" */
+/** @import { CallState } from "./call.js" */
+
+/**
+ * @typedef {object} People
+ * @property {string} query
+ * @property {string} expanded the identity of the participant whose actions are shown, or ""
+ * @property {Participant[]} found in order; only up to date while the panel is open
+ */
+
+/** @returns {People} */
+export const initialPeople = () => ({ query: "", expanded: "", found: [] });
+
+/** @param {string} text */
+const withoutAccents = (text) => text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
+
+/**
+ * Returns the participants whose name or role contains every word of the query, ignoring case and accents. The user
+ * comes first, then raised hands in order, then hosts, then the others by name.
+ * @param {Pick<CallState["room"], "participants" | "self">} room
+ * @param {string} query
+ */
+export function search({ participants, self }, query) {
+  const words = withoutAccents(query).split(/\s+/).filter(Boolean);
+  const { compare } = new Intl.Collator(language, { numeric: true });
+  /** @param {Participant} p */
+  const rank = (p) => (p === self ? 0 : p.hand ? 1 : p.role ? 2 : 3);
+  return [...participants.values()]
+    .filter((p) => words.every((word) => withoutAccents(`${p.shortName} ${marksOf(p)}`).includes(word)))
+    .sort((a, b) => rank(a) - rank(b) || a.hand - b.hand || compare(a.shortName, b.shortName));
+}
+
+/**
+ * Returns in which of their three lists a webinar's hosts see a participant.
+ * @param {Participant} participant
+ */
+export const listOf = (participant) => (!listens(participant) ? "stage" : participant.hand ? "hands" : "audience");
+
+/**
+ * @param {CallState} state
+ * @param {string} query
+ */
+export function setQuery({ people }, query) {
+  people.query = query;
+}
+
+/**
+ * @param {CallState} state
+ * @param {string} identity
+ */
+export function toggleActions({ people }, identity) {
+  people.expanded = people.expanded === identity ? "" : identity;
+}
+
+/**
+ * @param {CallState} state
+ * @param {Readonly<CallState>} before
+ */
+export function reconcilePeople(state, before) {
+  const { room, people, panel, stage } = state, open = panel === "people";
+  const outdated = before.panel !== panel || before.room.participants !== room.participants
+    || before.people.query !== people.query;
+  if (open && outdated) people.found = search(room, people.query);
+  if ((open || stage.seating.page > 0) && room.short && !inAudience(room.self)) emit(state, { type: "listAll" });
+}

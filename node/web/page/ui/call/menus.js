@@ -1,0 +1,120 @@
+// @ts-check
+// The call's popover menus, and its dialog of settings.
+import { platform } from "../../browser/platform.js";
+import { t } from "../../i18n.js";
+import { prefer } from "../../state/preferences.js";
+import { deviceSelect, filterCheckbox, speakerTest, video } from "../devices.js";
+import { h } from "../elements.js";
+import { fold } from "../popovers.js";
+import { box, checkbox, hint, iconButton } from "../widgets.js";
+
+/** @import { Call } from "../../call.js" */
+/** @import { Child, Props } from "../elements.js" */
+
+/** @type {Record<string, number | undefined>} */
+const ARROW_STEPS = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 };
+
+/**
+ * @param {string} id
+ * @param {string} label
+ * @param {Props} props
+ * @param {Child[]} content
+ */
+export const menu = (id, label, props, ...content) =>
+  h("div", { id, class: "menu", popover: "auto", role: "dialog", "aria-label": label, ...props }, content);
+
+/**
+ * @param {string} id of a menu
+ * @param {string} title
+ */
+export const titleBar = (id, title) =>
+  box("title-bar", h("h2", {}, title), iconButton("close", t("close"), { popovertarget: id, popovertargetaction: "hide" }));
+
+/** @param {HTMLElement} popover */
+const buttonsOf = (popover) => [...popover.querySelectorAll("button")].filter(({ hidden }) => !hidden);
+
+/**
+ * A menu of buttons. The arrow keys move between them, and a click on one closes it.
+ * @param {string} id
+ * @param {string} label
+ * @param {Child[]} buttons
+ */
+export const buttonMenu = (id, label, ...buttons) => menu(id, label, {
+  "data-focus-fallback": "more",
+  // It closes before the button acts, because closing it moves the focus.
+  connect: (popover) => popover.addEventListener("click", (/** @type {{target: Element}} */ { target }) => {
+    if (target.closest("button")) fold(popover);
+  }, { capture: true }),
+  ontoggle: ({ newState, target }) => newState === "open" && buttonsOf(target)[0].focus(),
+  onkeydown(event) {
+    const step = ARROW_STEPS[event.key], all = buttonsOf(event.currentTarget);
+    if (!step) return;
+    event.preventDefault();
+    all[(all.indexOf(event.target) + step + all.length) % all.length].focus();
+  },
+}, buttons);
+
+/**
+ * The menus beside the microphone and camera buttons.
+ * @param {Call} call
+ */
+export function deviceMenus(call) {
+  const { controller, state: { devices, cameraMenuOpen } } = call, { wanted, filtered } = devices.inputs.camera;
+  const preview = cameraMenuOpen ? devices.tracks.camera : null;
+  return [
+    deviceMenu(call, "microphone",
+      deviceSelect("microphone-now", "microphone", devices, controller),
+      filterCheckbox("denoise", "microphone", devices, controller),
+      deviceSelect("speaker-now", "speaker", devices, controller),
+      speakerTest("devices-chime", controller)),
+    deviceMenu(call, "camera",
+      box("look",
+        video(preview, { id: "camera-preview", "aria-label": t("previewPicture"), hidden: !preview }),
+        h("p", { id: "camera-preview-off" }, !preview && (!wanted ? t("previewOff") : filtered && t("blurLoading")))),
+      filterCheckbox("blur", "camera", devices, controller),
+      deviceSelect("camera-now", "camera", devices, controller)),
+  ];
+}
+
+/**
+ * @param {Call} call
+ * @param {"microphone" | "camera"} input
+ * @param {Child[]} content
+ */
+function deviceMenu(call, input, ...content) {
+  const id = `${input}-menu`, title = t(`${input}Options`);
+  return menu(id, title, {
+    class: "menu device-menu", tabindex: -1,
+    onbeforetoggle({ target }) { // Firefox 125 has no anchor positioning
+      const anchor = document.querySelector(`.tools #${input}`) ?? document.querySelector("#more");
+      target.style.setProperty("--anchor", `${anchor?.getBoundingClientRect().left}px`);
+    },
+    ontoggle({ newState, target }) {
+      if (input === "camera") call.update((state) => { state.cameraMenuOpen = newState === "open"; });
+      if (newState === "open") target.focus();
+    },
+  }, titleBar(id, title), content);
+}
+
+/** As with a popover, the browser knows whether it is open. */
+export function openSettings() {
+  /** @type {HTMLDialogElement} */ (document.getElementById("devices")).showModal();
+}
+
+/** @param {Call} call */
+export function settingsDialog(call) {
+  const { preferences } = call.state;
+  /** @type {(id: string, name: "sounds" | "mutedHint" | "singleKeys", label: string, props?: Props) => Child} */
+  const option = (id, name, label, props) => checkbox(label, {
+    id, checked: preferences[name], onchange: ({ target }) => call.update(prefer, { [name]: target.checked }), ...props,
+  });
+  return h("dialog", { id: "devices", "aria-labelledby": "devices-title" },
+    box("title-bar",
+      h("h2", { id: "devices-title" }, t("openDevices")),
+      iconButton("close", t("close"), { id: "devices-close", onclick: ({ target }) => target.closest("dialog").close() })),
+    option("cues", "sounds", t("cues")),
+    option("muted-hint", "mutedHint", t("mutedHintOption")),
+    hint(t("shortcutsAlways", { key: platform.apple ? "⌘" : "Ctrl" }), { id: "shortcuts-always" }),
+    option("shortcuts", "singleKeys", t("shortcuts"), { "aria-describedby": "shortcuts-hint" }),
+    hint(t("shortcutsHint"), { id: "shortcuts-hint" }));
+}

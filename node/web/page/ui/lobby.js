@@ -1,0 +1,172 @@
+// @ts-check
+// The form before the call: name, room, devices and region.
+import { millis, t } from "../i18n.js";
+import { measureLevel } from "../media/level.js";
+import { chosenRegion, editFields, nearestRegion } from "../state/lobby.js";
+import { capital } from "../state/names.js";
+import { deviceSelect, filterCheckbox, speakerTest, video } from "./devices.js";
+import { h } from "./elements.js";
+import { box, heading, hint, icon, toolButton } from "./widgets.js";
+
+/** @import { Lobby } from "../lobby.js" */
+/** @import { Fields } from "../state/lobby.js" */
+/** @import { Child, Props } from "./elements.js" */
+
+/**
+ * @typedef {object} LobbyParts what an entry module adds to the form
+ * @property {string} [title]
+ * @property {number} [nameLimit] in characters
+ * @property {boolean} [listens] the user needs no devices
+ * @property {Child} [notice] follows the title
+ * @property {Child} [waiting] precedes the preview
+ * @property {Child} [extra] follows the Join button
+ * @property {string} [home] the URL of a start page
+ */
+
+const DEVICES = /** @type {const} */ (["microphone", "camera"]);
+/** In characters. */
+const NAME_LIMIT = 80, ROOM_LIMIT = 120;
+/** How much of its level the meter keeps from one reading to the next. */
+const METER_DECAY = 0.8;
+
+/**
+ * @param {Lobby} lobby
+ * @param {() => LobbyParts} [partsView]
+ */
+export function lobbyView(lobby, partsView) {
+  if (!lobby.state.shown) return h("main", { id: "lobby", hidden: true });
+  const parts = partsView?.() ?? {};
+  const { message, failed, otherTab, joining, devices: { connection } } = lobby.state;
+  const waitsForServer = connection.phase === "joining" && connection.failures > 0;
+  return h("main", { id: "lobby" },
+    h("header", { class: "brand" }, icon("knot"), h("p", { class: "wordmark" }, "maille"), h("p", {}, t("tagline"))),
+    h("form", { id: "join", novalidate: true, onsubmit: (event) => submit(lobby, event) },
+      heading("h1", parts.title ?? t("joinTitle"), { id: "join-title", dir: "auto" }),
+      parts.notice,
+      h("p", { id: "problem", class: ["alert", !failed && "calm"], role: "alert", hidden: !message }, message),
+      h("p", { id: "other-tab", class: "alert calm", role: "status", hidden: !otherTab }, t("otherTab")),
+      identityFields(lobby, parts.nameLimit ?? NAME_LIMIT),
+      parts.waiting,
+      setup(lobby, Boolean(parts.listens)),
+      h("button", { id: "go", class: "primary", type: "submit", disabled: joining },
+        t(!joining ? "join" : waitsForServer ? "waitingForServer" : "joining")),
+      h("div", { id: "join-extra" }, parts.extra),
+      regionChoice(lobby)),
+    parts.home && h("a", { id: "home-link", href: parts.home }, t("homeLink")),
+    h("p", { class: "hint translation" }, t("translationNote")));
+}
+
+/**
+ * @param {Lobby} lobby
+ * @param {SubmitEvent} event
+ */
+function submit(lobby, event) {
+  event.preventDefault();
+  const form = /** @type {HTMLFormElement} */ (event.target);
+  const overlong = [...form.querySelectorAll("input")].find(({ validity }) => validity.tooLong);
+  if (overlong) return void overlong.reportValidity();
+  // A password manager can fill a field without an event.
+  const data = new FormData(form), read = (/** @type {keyof Fields} */ name) => String(data.get(name));
+  lobby.update(editFields, { name: read("name"), room: read("room"), token: read("token") });
+  lobby.submit();
+}
+
+/**
+ * @param {Lobby} lobby
+ * @param {number} nameLimit
+ */
+function identityFields(lobby, nameLimit) {
+  const { fields, editable, missing } = lobby.state, fixedRoom = !editable.includes("room");
+  /** @type {(name: keyof Fields, props: Props) => Child} */
+  const field = (name, props) => [
+    h("label", { for: name, hidden: props.hidden }, t(name)),
+    h("input", {
+      id: name, name, defaultValue: fields[name], oninput: ({ target }) => lobby.edit({ [name]: target.value }), ...props,
+      ...missing === name && { "aria-invalid": true, "aria-describedby": "problem" },
+    }),
+  ];
+  const literal = { autocomplete: "off", spellcheck: "false" };
+  return box("who-part",
+    field("name", {
+      dir: "auto", autocomplete: "name", maxlength: nameLimit, required: true, readonly: !editable.includes("name"),
+    }),
+    field("room", { ...literal, autocapitalize: "none", maxlength: ROOM_LIMIT, required: true, hidden: fixedRoom }),
+    h("div", { id: "token-part", hidden: !editable.includes("token") },
+      field("token", { ...literal, "aria-describedby": "token-hint" }), hint(t("tokenHint"), { id: "token-hint" })));
+}
+
+/**
+ * The preview: the camera, the microphone's level, and the choice of devices.
+ * @param {Lobby} lobby
+ * @param {boolean} hidden
+ */
+function setup(lobby, hidden) {
+  const { controller, state: { devices, deviceNotice } } = lobby, { inputs, tracks: { microphone, camera } } = devices;
+  const blurLoads = inputs.camera.filtered && inputs.camera.opening;
+  const problems = [...new Set(DEVICES.map((input) => inputs[input].problem))].filter(Boolean).map((key) => t(key));
+  const allow = () => DEVICES.forEach((input) => controller.dispatch({ type: "granted", input }));
+  /** @param {"microphone" | "camera"} input */
+  const toggle = (input) => {
+    const { wanted } = inputs[input], symbol = `${input === "camera" ? "cam" : "mic"}${wanted ? "" : "-off"}`;
+    return toolButton(symbol, t(input), {
+      id: `with-${input}`, class: ["tool", !wanted && "off"], role: "switch", "aria-checked": wanted,
+      onclick() {
+        lobby.set({ deviceNotice: "" });
+        controller.choose({ type: "want", input, on: !wanted });
+      },
+    });
+  };
+  return h("fieldset", { id: "setup", hidden, oninput: () => lobby.set({ deviceNotice: "" }) },
+    h("legend", {}, t("devices")),
+    box("look",
+      video(camera, { id: "mirror", "aria-label": t("previewPicture"), hidden: !camera }),
+      h("p", { id: "preview-off", hidden: Boolean(camera) },
+        t(!inputs.camera.wanted ? "previewOff" : blurLoads ? "blurLoading" : "previewWaits")),
+      h("button", {
+        id: "preview-start", type: "button", onclick: allow, "data-focus-fallback": "with-microphone",
+        hidden: !DEVICES.some((input) => inputs[input].wanted && !inputs[input].mayPrompt),
+      }, t("previewStart"))),
+    box("switches", DEVICES.map(toggle)),
+    hint([...problems, deviceNotice].join(" ").trim(), { id: "preview-problem", role: "status" }),
+    box("choices two",
+      filterCheckbox("with-denoise", "microphone", devices, controller),
+      filterCheckbox("with-blur", "camera", devices, controller)),
+    levelMeter(microphone),
+    h("details", {},
+      h("summary", {}, t("chooseDevices")),
+      deviceSelect("camera-choice", "camera", devices, controller),
+      deviceSelect("microphone-choice", "microphone", devices, controller),
+      deviceSelect("speaker-choice", "speaker", devices, controller),
+      speakerTest("chime", controller)));
+}
+
+/**
+ * Like a video, the meter plays its track by itself. It keeps its place without one.
+ * @param {MediaStreamTrack | null} track
+ */
+function levelMeter(track) {
+  /** @type {(meter: HTMLMeterElement, signal: AbortSignal) => unknown} */
+  const connect = (meter, signal) => track && measureLevel(track, (level) => {
+    meter.value = Math.max(Math.min(1, level), meter.value * METER_DECAY);
+  }, signal);
+  return h("p", { id: "level-part", class: "level", style: { visibility: track ? undefined : "hidden" } },
+    h("label", { for: "level" }, t("level")), h("meter", { id: "level", key: track?.id, min: 0, max: 1, connect }));
+}
+
+/** @param {Lobby} lobby */
+function regionChoice(lobby) {
+  const { regions } = lobby.state, chosen = chosenRegion(lobby.state);
+  const nearest = regions.every(({ rtt }) => rtt !== null) ? nearestRegion(lobby.state) : undefined;
+  return h("fieldset", { id: "regions", hidden: regions.length < 2, "aria-describedby": "region-hint" },
+    h("legend", {}, t("region")),
+    hint(t("regionHint"), { id: "region-hint" }),
+    h("div", { id: "region-list", class: "choices" }, regions.map((entry, i) => {
+      const { region, rtt } = entry, distance = rtt === null ? t("measuring") : Number.isNaN(rtt) ? t("away") : millis(rtt);
+      // A click on the region that is already checked makes it the user's choice too, but is no change.
+      const onclick = () => lobby.set({ wantedRegion: region });
+      return h("label", { key: region, class: "choice" },
+        h("input", { type: "radio", name: "region", value: i, checked: entry === chosen, onclick }),
+        h("span", {}, capital(region)),
+        h("span", { class: "detail" }, entry === nearest ? `${distance} · ${t("nearest")}` : distance));
+    })));
+}
