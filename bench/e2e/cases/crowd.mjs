@@ -55,7 +55,8 @@ async function enterCrowd(ctx) {
   for (const [browser, region] of [["chromium", "lyon"], ["firefox", "marseille"]]) {
     const person = await enter(browser, { browser, region, prepare: scriptMicrophone });
     await person.ask(5, "microphone", true);
-    await until("the microphone is published", 10, () => person.do(5, ({ session }) => session.roster.self.tracks.length === 1));
+    await until("the microphone is published", 10,
+      () => person.do(5, ({ session }) => session.roster.self.tracks.length === 1));
     await person.ask(5, "microphone", false);
   }
 }
@@ -95,7 +96,8 @@ async function listEverybody({ people }) {
 
 async function failOver(ctx) {
   await ctx.deployment.served.crash("lyon");
-  await until("the page has moved", 20, () => ctx.people.chromium.do(5, (client) => client.connected() && client.session.roster.self.region !== "lyon"));
+  await until("the page has moved", 20,
+    () => ctx.people.chromium.do(5, (client) => client.connected() && client.session.roster.self.region !== "lyon"));
   await bothWays(ctx, SENTENCE_MS); // the new DTLS handshake may not have finished
 }
 

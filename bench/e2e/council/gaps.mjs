@@ -61,7 +61,8 @@ async function measure(ctx) {
   const post = (route, body, pass) => fetch(`${deployment.served.nodes.brest.http}/m/api/meetings/${id}/${route}`,
     { method: "POST", body: JSON.stringify(body), headers: pass ? { Authorization: `Bearer ${pass}` } : {} });
   const { pass } = await (await post("open", { host })).json();
-  const members = await all(pair.map((person) => person.do(5, ({ session }) => session.roster.self.identity))), gaps = [];
+  const members = await all(pair.map((person) => person.do(5, ({ session }) => session.roster.self.identity)));
+  const gaps = [];
   for (const route of Array(ROUNDS).fill(["open", "close"]).flat()) {
     await sleep(SETTLE_TIME);
     await post(`groups/${route}`, { groups: [{ name: "A", members }] }, pass);

@@ -21,13 +21,17 @@ export function installClient() {
     camera: toggle("camera"),
     microphone: toggle("microphone"),
     screen: toggle("screen"),
-    sender: (input) => call().session.publisher.pc.getSenders().find((sender) => sender.track && sender.track === call().controller.track(input)),
+    sender: (input) => call().session.publisher.pc.getSenders()
+      .find((sender) => sender.track && sender.track === call().controller.track(input)),
     async sent() {
       const layers = async (input, source) => [...(await this.sender(input)?.getStats())?.values() ?? []].filter((row) => row.type === "outbound-rtp").map((row) => ({ ...row, source }));
       return [...await layers("camera", "camera"), ...await layers("screen", "screen_share")];
     },
     connected: () => Boolean(call()?.session?.begun && !call().session.recovering && !call().session.ended),
-    joined: () => ({ server: { region: call().state.room.self.region }, peers: [call().session.publisher, call().session.subscriber].filter(Boolean).length }),
+    joined: () => ({
+      server: { region: call().state.room.self.region },
+      peers: [call().session.publisher, call().session.subscriber].filter(Boolean).length,
+    }),
     cameraHeight: () => call().controller.track("camera")?.getSettings().height,
     remote(identity, source) {
       const media = call().session.media.get(trackOf(identity, source)?.sid);

@@ -128,7 +128,8 @@ export class TestCall {
   /** Makes one participant the only speaker. */
   speak(identity) {
     const { participants } = this.roster;
-    this.roster.speakers([...participants.values()].map((p) => ({ sid: p.sid, level: 1, active: p.identity === identity })));
+    this.roster.speakers([...participants.values()]
+      .map((p) => ({ sid: p.sid, level: 1, active: p.identity === identity })));
     this.report();
   }
 }

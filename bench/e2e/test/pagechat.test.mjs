@@ -33,7 +33,8 @@ test("every form of a chat message is shown once, and nothing else", () => {
     ({ streamHeader: { streamId, topic, textHeader: {}, inlineContent: new TextEncoder().encode("in one") } });
   hear("ada", "1", "é".repeat(8000)); // chunks that split a character
   for (const packet of [
-    { user: { payload: json(legacy), topic: "lk-chat-topic" } }, { user: { payload: json(legacy), topic: "lk-chat-topic" } },
+    { user: { payload: json(legacy), topic: "lk-chat-topic" } },
+    { user: { payload: json(legacy), topic: "lk-chat-topic" } },
     { chatMessage: { id: "3", timestamp: 1, message: "older" } },
     { user: { payload: json({ ...legacy, id: "4" }), topic: "other" } },
     { user: { payload: new Uint8Array([255]), topic: "lk-chat-topic" } },
@@ -83,7 +84,8 @@ test("the history fills the gaps in order, silently, and knows the user from ano
   call.wait(60_000);
   const copy = (id, identity, text, at) => ({ id, identity, name: "Earlier", text, sent_ms: EPOCH + at });
   call.update(mergeHistory, {
-    messages: [copy("1", "guest-abcdefghijklmnop-tab1", "first", 0), copy("2", "ada", "again", 1), copy("3", "eve", "third", 1e6)],
+    messages: [copy("1", "guest-abcdefghijklmnop-tab1", "first", 0), copy("2", "ada", "again", 1),
+      copy("3", "eve", "third", 1e6)],
   });
   hear("eve", "3", "third");
   assert.deepEqual([lines(), call.notices], [["Earlier: first sent", "ada: second", "Earlier: third"], []]);
@@ -104,16 +106,19 @@ test("the user's message is pending until its receipt, and a refused draft stays
   const { call, say, lines } = chat();
   say("1", " Hello ");
   assert.deepEqual([lines(), call.state.chat.draft], [["me: Hello pending"], ""]);
-  assert.deepEqual(call.take("deliver"), [{ type: "deliver", id: "1", packets: write("Hello", "1", EPOCH + call.now) }]);
+  assert.deepEqual(call.take("deliver"),
+    [{ type: "deliver", id: "1", packets: write("Hello", "1", EPOCH + call.now) }]);
   call.update(settleMessage, { id: "1", delivered: true });
   assert.deepEqual(lines(), ["me: Hello sent"]);
   say("2", "x".repeat(8001));
   assert.equal(call.state.chat.draft.length, 8001);
   for (let i = 0; i <= 20; i++) say(`queued-${i}`, `Message ${i}`);
-  assert.deepEqual([call.take("deliver").length, call.state.chat.draft, call.notices], [20, "Message 20", [t("chatNotSent")]]);
+  assert.deepEqual([call.take("deliver").length, call.state.chat.draft, call.notices],
+    [20, "Message 20", [t("chatNotSent")]]);
   call.change("me", { permission: { canPublishData: false } });
   say("3", "Forbidden");
-  assert.deepEqual([call.take("deliver"), call.state.chat.draft, call.notices.at(-1)], [[], "Forbidden", t("chatForbidden")]);
+  assert.deepEqual([call.take("deliver"), call.state.chat.draft, call.notices.at(-1)],
+    [[], "Forbidden", t("chatForbidden")]);
 });
 
 test("another room starts with an empty chat, and says that a message was left behind", () => {
@@ -155,7 +160,8 @@ test("a new session sends the messages without a receipt again, dated by their f
   say("forbidden", 9500);
   outbox.forbid();
   assert.deepEqual(packets, ["pending", "forbidden"]);
-  assert.deepEqual(receipts.map(Object.values), [["acknowledged", true, 1000], ["pending", true, 2000], ["forbidden", false, 9500]]);
+  assert.deepEqual(receipts.map(Object.values),
+    [["acknowledged", true, 1000], ["pending", true, 2000], ["forbidden", false, 9500]]);
 });
 
 test("only web addresses become links, and the text stays whole", () => {
@@ -166,7 +172,8 @@ test("only web addresses become links, and the text stays whole", () => {
     ["<https://é.example/>", "https://é.example/", "https://xn--9ca.example/"],
     ["https://a.example/?q=1&r=[2]", "https://a.example/?q=1&r=[2]", "https://a.example/?q=1&r=[2]"],
     ["https://localhost:7880/#room=x", "https://localhost:7880/#room=x", "https://localhost:7880/#room=x"],
-    ["javascript:alert(1) ftp://a.example https://"], ["https://bank.example@evil.example/"], ["xhttps://a.example"], ["no link"],
+    ["javascript:alert(1) ftp://a.example https://"], ["https://bank.example@evil.example/"],
+    ["xhttps://a.example"], ["no link"],
   ]) {
     assert.equal(parts(text).map((part) => part.text).join(""), text);
     assert.deepEqual(parts(text).filter(({ href }) => href).flatMap(Object.values), link);

@@ -37,9 +37,11 @@ test("the page subscribes to the videos on screen and to recent microphones, or 
     return setting.trackSids + (setting.priority ? "!" : "") + (setting.disabled ? "paused" : setting.width || "");
   };
   const short = (text) => text.replace(/(c)amera-p|(m)icrophone-p/g, "$1$2");
-  const show = (requests) => short(requests.map((request) => describe(decodeRequest(encodeRequest(request)))).join(" "));
+  const show = (requests) =>
+    short(requests.map((request) => describe(decodeRequest(encodeRequest(request)))).join(" "));
   const hear = () => show(subscriptions.hear(roster.remoteTracks()));
-  const watch = (width, ...ns) => show(subscriptions.watch(new Map(ns.map((n) => [`camera-p${n}`, { width, height: width }]))));
+  const watch = (width, ...ns) =>
+    show(subscriptions.watch(new Map(ns.map((n) => [`camera-p${n}`, { width, height: width }]))));
   const resumed = () =>
     show(subscriptions.resumed(roster.remoteTracks().filter(({ sid }) => /^(c1|c2|m3|m7|m150)$/.test(short(sid)))));
 
@@ -52,7 +54,8 @@ test("the page subscribes to the videos on screen and to recent microphones, or 
   assert.deepEqual([watch(320, 1, 2), watch(320, 1, 2)], ["c1,c2!320 +c1,c2", ""]);
   assert.equal(watch(320, 1, 9), "-c2 c9!320 +c9");
   assert.equal(watch(0, 1, 9), "c1,c9!paused");
-  assert.deepEqual([show([{ subscription: subscriptions.state }]), resumed()], ["+m7,m150,c1,c9", "-c2,m3 c1,c9!paused"]);
+  assert.deepEqual([show([{ subscription: subscriptions.state }]), resumed()],
+    ["+m7,m150,c1,c9", "-c2,m3 c1,c9!paused"]);
 
   // The microphones of the last 16 speakers stay subscribed.
   for (let n = 40; n > 20; n--) {
@@ -88,7 +91,8 @@ test("the statistics become rates, a path and a quality", () => {
   const video = { kind: "video", width: 640, height: 360 };
   assert.deepEqual(rates, { ...video, fps: 15, bitrate: 100_000, loss: 0.1, buffer: 50, freeze: 0.25 });
   assert.deepEqual(incoming(before), { ...video, fps: NaN, bitrate: NaN, loss: NaN, buffer: 100, freeze: NaN });
-  assert.deepEqual([{ fps: 15, freeze: 0.05 }, { fps: 0, freeze: 0 }, undefined].map((last) => steady(rates, last).freeze),
+  assert.deepEqual([{ fps: 15, freeze: 0.05 }, { fps: 0, freeze: 0 }, undefined]
+    .map((last) => steady(rates, last).freeze),
     [0.15, NaN, NaN]);
 
   const report = new Map([
@@ -97,7 +101,8 @@ test("the statistics become rates, a path and a quality", () => {
   ]);
   assert.deepEqual([path(report), path(new Map())], [{ rtt: 30, protocol: "tcp" }, { rtt: NaN, protocol: "" }]);
   const sent = (timestamp, bytesSent) => new Map([
-    ["O", { id: "O", type: "outbound-rtp", timestamp, bytesSent }], ["R", { type: "remote-inbound-rtp", fractionLost: 0.1 }],
+    ["O", { id: "O", type: "outbound-rtp", timestamp, bytesSent }],
+    ["R", { type: "remote-inbound-rtp", fractionLost: 0.1 }],
   ]);
   assert.deepEqual(outgoing(sent(2000, 3000), sent(1000, 1000)), { bitrate: 16_000, loss: 0.1 });
   assert.deepEqual([{}, { rtt: NaN }, { loss: 0 }, { loss: 0.03, rtt: 10 }, { loss: 0, rtt: 900 }].map(judge),
@@ -117,12 +122,14 @@ test("an outage is the longest gap of audio or video, also if a new connection r
   assert.deepEqual([outage.since(60), outage.since(950), outage.longest], [true, false, 840]);
   const rtp = (kind, more) => [kind, { type: "inbound-rtp", kind, ...more }];
   assert.deepEqual(arrived(new Map([
-    rtp("video", { framesDecoded: 3, packetsReceived: 99 }), rtp("audio", { packetsReceived: 5 }), ["x", { type: "transport" }],
+    rtp("video", { framesDecoded: 3, packetsReceived: 99 }), rtp("audio", { packetsReceived: 5 }),
+    ["x", { type: "transport" }],
   ])), { video: 3, audio: 5 });
 });
 
-test("a region's second node is only probed if its first is down, and the page can fail over to the others", async (t) => {
-  const nodes = [..."abc"].flatMap((region) => [1, 2, 3].map((n) => ({ node: region + n, region, url: `http://${region}${n}` })));
+test("a region's second node is only probed if its first is down, and all remain for a failover", async (t) => {
+  const nodes = [..."abc"]
+    .flatMap((region) => [1, 2, 3].map((n) => ({ node: region + n, region, url: `http://${region}${n}` })));
   const probed = new Set();
   let now = 0;
   t.mock.method(performance, "now", () => now);
@@ -142,7 +149,8 @@ test("a region's second node is only probed if its first is down, and the page c
 
 for (const [situation, { pongs, lost, opening }, want] of [
   ["its node is lost", { lost: ["paris"] }, "http://lyon at 400"],
-  ["its node is lost while it connects", { lost: ["paris"], opening: { base: "http://paris", since: 50 } }, "http://lyon at 300"],
+  ["its node is lost while it connects", { lost: ["paris"], opening: { base: "http://paris", since: 50 } },
+    "http://lyon at 300"],
   ["its own network is down", { lost: ["brest"] }, "stays"],
   ["only the other nodes have lost its node", { pongs: true, lost: ["paris"] }, "stays"],
 ]) {

@@ -48,7 +48,8 @@ test("pinned tiles fit beside the large one in any window", () => {
 });
 
 test("the tiles fit the grid in any window", () => {
-  assert.deepEqual([[1350, 600], [2500, 1300], [374, 540]].map(([w, h]) => arrange(150, w, h, false).seats), [12, 16, 6]);
+  assert.deepEqual([[1350, 600], [2500, 1300], [374, 540]].map(([w, h]) => arrange(150, w, h, false).seats),
+    [12, 16, 6]);
   assert.deepEqual([[1350, 600], [374, 540]].map(([w, h]) => arrange(150, w, h, true).side), [true, false]);
   for (let width = 304; width < 2600; width += 97) {
     for (let height = 120; height < 1400; height += 61) {
@@ -65,7 +66,8 @@ test("the tiles fit the grid in any window", () => {
 test("a speaker keeps the stage for two seconds, and is not displaced by a louder one", () => {
   const spotlight = new Spotlight(), voice = ([identity, level]) => ({ identity, level, speaking: level > 0 });
   for (const [now, levels, want] of [
-    [0, {}, ""], [0, { ada: 0, bob: 0 }, "ada"], [100, { ada: 0, bob: 0.5 }, "ada"], [2100, { ada: 0, bob: 0.5 }, "bob"],
+    [0, {}, ""], [0, { ada: 0, bob: 0 }, "ada"], [100, { ada: 0, bob: 0.5 }, "ada"],
+    [2100, { ada: 0, bob: 0.5 }, "bob"],
     [9000, { ada: 0.9, bob: 0.1 }, "bob"], [9500, { ada: 0.9, bob: 0 }, "ada"], [9600, { bob: 0 }, "bob"],
   ]) assert.equal(spotlight.follow(Object.entries(levels).map(voice), now), want, `at ${now} ms`);
 });

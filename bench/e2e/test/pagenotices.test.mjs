@@ -8,7 +8,9 @@ import { Inbox } from "../../../node/web/page/state/inbox.js";
 import { notify, reportDevice } from "../../../node/web/page/state/notices.js";
 import { closePanel, goBack, togglePanel } from "../../../node/web/page/state/panels.js";
 import { dismissProblems, levelOf, observeConnection, problemsOf } from "../../../node/web/page/state/problems.js";
-import { REACTIONS, addTotals, readReaction, showReaction, writeReaction } from "../../../node/web/page/state/reactions.js";
+import {
+  REACTIONS, addTotals, readReaction, showReaction, writeReaction,
+} from "../../../node/web/page/state/reactions.js";
 import { announceArrivals } from "../../../node/web/page/state/room.js";
 import { TestCall, crowd, info } from "./pagecall.mjs";
 
@@ -65,7 +67,8 @@ test("arrivals and tones are left out in a large meeting, but a host keeps the t
 });
 
 test("hands queue by their time, and an invalid time is no hand", () => {
-  const invalid = ["", "soon", "2026-01-01T00:00:00Z".padEnd(99)].map((handRaisedAt, i) => info(`p${i}`, { attributes: { handRaisedAt } }));
+  const invalid = ["", "soon", "2026-01-01T00:00:00Z".padEnd(99)]
+    .map((handRaisedAt, i) => info(`p${i}`, { attributes: { handRaisedAt } }));
   const call = new TestCall([info("ada", raised("10:00:05")), info("bob", raised()), ...invalid]);
   assert.deepEqual(handQueue(call.state.room).map(({ name }) => name), ["bob", "ada"]);
 });
@@ -83,7 +86,8 @@ test("the user is told which permissions have changed, and their devices follow"
     const call = new TestCall([], { self: info("me", before) });
     call.change("me", after);
     assert.deepEqual(call.notices, keys.map((key) => t(key)));
-    assert.equal(call.take("device").filter(({ event }) => event.on).map(({ event }) => event.input).join(" "), allowed);
+    assert.equal(call.take("device").filter(({ event }) => event.on).map(({ event }) => event.input).join(" "),
+      allowed);
   }
 });
 
@@ -110,7 +114,7 @@ test("a lowered hand is reported as the user's or a host's doing, unless it goes
   }
 });
 
-test("screen readers are told of each change of the recording and the transcription, which only the node reports", () => {
+test("screen readers are told when the node reports a change of the recording or the transcription", () => {
   const call = new TestCall([], { enter: false, recording: true }), inbox = new Inbox(call, assert.fail);
   const send = (status, from = "") =>
     inbox.receive({ participantIdentity: from, user: { topic: Topic.TRANSCRIPTION, payload: json(status) } });
@@ -137,7 +141,8 @@ test("only known reactions count, five in three seconds from each participant", 
   for (const name of Object.keys(REACTIONS)) assert.equal(readReaction(writeReaction(name)), name);
   const heart = { type: "reactionReceived", data: { emoji: "red-heart" } };
   for (const payload of [
-    writeReaction("unknown"), writeReaction("toString"), writeReaction(["red-heart"]), json({ ...heart, pad: "x".repeat(600) }),
+    writeReaction("unknown"), writeReaction("toString"), writeReaction(["red-heart"]),
+    json({ ...heart, pad: "x".repeat(600) }),
     json({ ...heart, type: "other" }), json(null), new Uint8Array([123]), new Uint8Array([255]),
   ]) assert.equal(readReaction(payload), "");
   const call = new TestCall(), shown = () => call.state.reactions.recent.length;
@@ -181,7 +186,8 @@ test("a silent microphone and a CPU limit are read from the statistics", () => {
     [0, "cpu", { id: "a" }, "cpuLimited", "microphoneSilent"], [1e-6, "bandwidth", { id: "a" }],
     [1, "none", { id: "a", muted: true }, "microphoneSilent"], [0, "none", null],
   ]) {
-    const call = new TestCall(), report = [{ trackIdentifier: "a", totalAudioEnergy }, { active: true, qualityLimitationReason }];
+    const call = new TestCall();
+    const report = [{ trackIdentifier: "a", totalAudioEnergy }, { active: true, qualityLimitationReason }];
     for (let i = 0; i < 5; i++) call.update(observeConnection, report, microphone);
     assert.deepEqual(problemsOf(call.state), advice);
   }

@@ -8,7 +8,9 @@ import { seeded } from "../lib/random.mjs";
 class FakeNode extends EventTarget {
   children = [];
   attributes = new Map();
-  style = { setProperty: (name, value) => (value === null ? this.removeAttribute(name) : this.setAttribute(name, value)) };
+  style = {
+    setProperty: (name, value) => (value === null ? this.removeAttribute(name) : this.setAttribute(name, value)),
+  };
 
   constructor(ownerDocument, fields) {
     super();
@@ -33,12 +35,15 @@ class FakeNode extends EventTarget {
     this.children.splice(next ? this.children.indexOf(next) : this.children.length, 0, node);
   }
 
-  toString() { return this.data ?? `<${[this.tag, ...[...this.attributes].sort()].join(" ")}>${this.children.join("")}</>`; }
+  toString() {
+    return this.data ?? `<${[this.tag, ...[...this.attributes].sort()].join(" ")}>${this.children.join("")}</>`;
+  }
 }
 
 function page() {
   const document = {
-    createElementNS: (_, tag) => new FakeNode(document, { tag }), createTextNode: (data) => new FakeNode(document, { data }),
+    createElementNS: (_, tag) => new FakeNode(document, { tag }),
+    createTextNode: (data) => new FakeNode(document, { data }),
   };
   const root = new FakeNode(document, { tag: "main" });
   let drawn = [];
@@ -68,9 +73,11 @@ function randomView(random, depth = 0) {
 test("any view can follow any other, and an item that stays keeps its element and the focus", () => {
   for (let seed = 1; seed <= 100; seed++) {
     const random = seeded(seed), { document, root, draw } = page();
-    const items = () => new Map(root.children.filter(({ tag }) => tag === "li").map((li) => [li.attributes.get("data-key"), li]));
+    const items = () =>
+      new Map(root.children.filter(({ tag }) => tag === "li").map((li) => [li.attributes.get("data-key"), li]));
     for (let step = 0; step < 10; step++) {
-      const view = randomView(random), fresh = page(), before = items(), [focusedKey, focused] = random.pick([...before]) ?? [];
+      const view = randomView(random), fresh = page(), before = items();
+      const [focusedKey, focused] = random.pick([...before]) ?? [];
       document.activeElement = focused;
       draw(view);
       fresh.draw(view);
@@ -82,14 +89,16 @@ test("any view can follow any other, and an item that stays keeps its element an
 });
 
 test("an element does not turn into its neighbour when something appears before it", () => {
-  const { draw } = page(), view = (shown) => [shown && h("button"), Array(Number(shown)).fill(h("button")), h("button")];
+  const { draw } = page();
+  const view = (shown) => [shown && h("button"), Array(Number(shown)).fill(h("button")), h("button")];
   const [last] = draw(view(false));
   assert.equal(draw(view(true))[2], last);
 });
 
 test("attributes are spelled as HTML and ARIA want them, and duplicate keys lose nothing", () => {
   const { root, draw } = page();
-  draw(h("p", { key: 1, hidden: true, inert: false, "aria-pressed": false, tabindex: 0 }, "", true), h("p", { key: 1 }));
+  draw(h("p", { key: 1, hidden: true, inert: false, "aria-pressed": false, tabindex: 0 }, "", true),
+    h("p", { key: 1 }));
   assert.equal(String(root), "<main><p aria-pressed,false hidden, tabindex,0></><p></></>");
   draw(h("p", { key: 1 }));
   assert.equal(String(root), "<main><p></></>");

@@ -56,19 +56,22 @@ function actions(call, random) {
     react: () => call.update(showReaction, somebody(), "red-heart"),
     transcribe: () => call.update(setTranscription, { state: random.pick(["running", "down", "stopped"]) }),
     subtitle: () => call.update(addSegments, somebody(), [{ id: String(random.below(5)), text: "Words" }]),
-    move: () => call.join(info("me", { sid: `PA_${call.now}` }), crowd(random.below(20)), { name: random.pick(["main", "group"]) }),
+    move: () => call.join(info("me", { sid: `PA_${call.now}` }), crowd(random.below(20)),
+      { name: random.pick(["main", "group"]) }),
     wait: () => call.wait(random.pick([100, 3000, 40_000])),
   };
 }
 
 function check(call) {
   const { chat, stage, room, window } = call.state, unique = (list) => new Set(list).size === list.length;
-  const ids = elementsOf(callView(call)).flatMap(({ props }) => props.id ?? []), keys = chat.messages.map(({ key }) => key);
+  const ids = elementsOf(callView(call)).flatMap(({ props }) => props.id ?? []);
+  const keys = chat.messages.map(({ key }) => key);
   assert(unique(ids) && ids.includes("leave"), "an ID is drawn twice");
   assert(unique(keys) && unique(stage.tiles.map(({ key }) => key)), "a message or a tile is shown twice");
   assert(keys.every((key) => !chat.deleted.has(key)), "a deleted message is shown");
   assert(chat.unread.every((key) => keys.includes(key)), "an unread message is missing");
-  assert(stage.tiles.every(({ participant }) => room.participants.get(participant.identity) === participant), "a tile is outdated");
+  assert(stage.tiles.every(({ participant }) => room.participants.get(participant.identity) === participant),
+    "a tile is outdated");
   const onScreen = stage.tiles.filter(({ received }) => received).flatMap(({ participant }) => participant.tracks);
   for (const [sid, { width }] of stage.sizes) {
     assert(onScreen.some((track) => track.sid === sid), "a video is requested that has no tile");
@@ -81,7 +84,8 @@ test("the screen can be drawn after any sequence of events, agrees with the room
   for (let seed = 1; seed <= SEEDS; seed++) {
     const random = seeded(seed), call = new TestCall(crowd(random.below(20)));
     Object.assign(call, { extension: {}, parts: () => ({}), attempt: (action) => action(), react() {} });
-    const act = actions(call, random), weights = { ...Object.fromEntries(Object.keys(act).map((name) => [name, 1])), click: 6, change: 4 };
+    const act = actions(call, random);
+    const weights = { ...Object.fromEntries(Object.keys(act).map((name) => [name, 1])), click: 6, change: 4 };
     for (let step = 0; step < STEPS; step++) {
       const name = random.weighted(weights);
       assert.doesNotThrow(() => check(call, act[name]()), `seed ${seed}, step ${step}: ${name}`);

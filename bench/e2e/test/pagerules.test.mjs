@@ -26,7 +26,8 @@ test("the page takes the first of the browser's languages that it has", () => {
 });
 
 test("each failure has its own sentence", () => {
-  const failures = [{ kind: "left", text: "4" }, { kind: "token" }, { kind: "left", text: "99" }, { kind: "cameraDenied" }];
+  const failures = [{ kind: "left", text: "4" }, { kind: "token" }, { kind: "left", text: "99" },
+    { kind: "cameraDenied" }];
   assert.deepEqual(failures.map(failure), [
     "A host removed you from the meeting.", "This invitation is not valid, or has expired. Ask for a new one.",
     "You were disconnected (reason 99). You can join again.",

@@ -73,7 +73,8 @@ test("an interpreter is pinned until the user unpins them, and a slide keeps the
 });
 
 test("only the videos on screen are requested, and they pause while the user cannot see them", () => {
-  const call = new TestCall(["ada", "bob", info("eve", { camera: false })]), shown = { "camera-ada": 526, "camera-bob": 526 };
+  const call = new TestCall(["ada", "bob", info("eve", { camera: false })]);
+  const shown = { "camera-ada": 526, "camera-bob": 526 };
   assert.deepEqual(widths(call), shown);
   call.speak("ada");
   assert.deepEqual(call.take("watch"), []);
@@ -133,7 +134,8 @@ test("a shared screen fills a phone that is held sideways, and full screen ends 
 });
 
 test("the participant list is searched by name and role, and nobody can claim a role", () => {
-  const call = new TestCall(crowd(149)), claims = { "maille.guest": "true", "maille.role": "cohost", "maille.name": "Zoé Noël" };
+  const call = new TestCall(crowd(149));
+  const claims = { "maille.guest": "true", "maille.role": "cohost", "maille.name": "Zoé Noël" };
   const find = (query) => search(call.state.room, query).slice(0, 5).map((p) => `${p.shortName} ${marksOf(p)}`.trim());
   call.change("p20", { name: "Zoé Noël (guest)", attributes: claims });
   call.change("p30", { kind: 3, attributes: HAND });

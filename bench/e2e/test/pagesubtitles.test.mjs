@@ -6,7 +6,9 @@ import { withSegment } from "../../../node/web/page/state/transcript.js";
 
 test("segments join into paragraphs, can be revised, and are limited", () => {
   let paragraphs = [];
-  const add = (name, id, text, now) => { paragraphs = withSegment(paragraphs, { identity: name, name }, { id, text }, { now }); };
+  const add = (name, id, text, now) => {
+    paragraphs = withSegment(paragraphs, { identity: name, name }, { id, text }, { now });
+  };
   add("Ada", "1", "Good", 0);
   add("Ada", "2", " mourning", 500);
   add("Bob", "2", "Hello", 1000);

@@ -12,6 +12,7 @@ import { ChatHistory } from "./state/chathistory.js";
 import { Demo } from "./state/demo.js";
 import { Inbox } from "./state/inbox.js";
 import { followLinks } from "./state/links.js";
+import { INPUTS } from "./state/model/inputs.js";
 import { notify, reportDevice } from "./state/notices.js";
 import { loadPreferences, savePreferences } from "./state/preferences.js";
 import { observeConnection } from "./state/problems.js";
@@ -52,8 +53,12 @@ export class Call extends CallStore {
    */
   constructor({ room, admission, nodes, extension, controller }) {
     const ended = new AbortController(), session = new Session({ ...nodes, token: admission.token });
-    const meeting = { id: admission.room || room, title: admission.title || room, invitation: admission.invitation ?? "" };
-    const start = { meeting, room: session.report(), devices: controller.report(), preferences: loadPreferences(meeting.id) };
+    const meeting = {
+      id: admission.room || room, title: admission.title || room, invitation: admission.invitation ?? "",
+    };
+    const start = {
+      meeting, room: session.report(), devices: controller.report(), preferences: loadPreferences(meeting.id),
+    };
     super(initialCall(start), (effect) => this.#run(effect), ended.signal);
     this.#ended = ended;
     this.session = session;
@@ -115,7 +120,7 @@ export class Call extends CallStore {
     }, this.signal);
     // A button must never contradict its device, not even until the next draw.
     this.subscribe(({ devices: { inputs } }, { devices: { inputs: before } }) => {
-      if (inputs.microphone.wanted !== before.microphone.wanted || inputs.camera.wanted !== before.camera.wanted) draw();
+      if (INPUTS.some((input) => inputs[input].wanted !== before[input].wanted)) draw();
     });
   }
 

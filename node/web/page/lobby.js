@@ -36,8 +36,8 @@ import { draw, focus, mount } from "./ui/render.js";
  * @property {(choice: Choice) => Promise<Admission | null>} admit may take minutes, during which the preview continues;
  *   null cancels the join
  * @property {(call: Call) => import("./call.js").Feature | undefined} [started] called when the user has entered
- * @property {(why: Failure | null, call: Call) => void} [ended] replaces the return to the form; why is null if the user
- *   has left
+ * @property {(why: Failure | null, call: Call) => void} [ended] replaces the return to the form; why is null if the
+ *   user has left
  * @property {(raised: boolean) => Promise<unknown>} [raiseHand] for tokens that cannot update their own attributes
  * @property {(call: Call) => Promise<unknown>} [startSubtitles]
  * @property {(message: {id: string, identity: string}) => Promise<unknown>} [deleteMessage] offered to moderators
@@ -76,8 +76,8 @@ export class Lobby extends Store {
   }
 
   /**
-   * Shows the form, and opens the devices that the browser already allows. Others wait for a click, so that users know why
-   * they are asked.
+   * Shows the form, and opens the devices that the browser already allows. Others wait for a click, so that users know
+   * why they are asked.
    * @param {string} [message]
    * @param {boolean} [failed] the message is an error
    */

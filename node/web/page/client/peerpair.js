@@ -102,18 +102,15 @@ export class PeerPair {
     this.#follow();
   }
 
-  /**
-   * @param {string} json an RTCIceCandidateInit
-   * @param {boolean} forSubscriber
-   */
-  trickled(json, forSubscriber) {
+  /** @param {import("./messages.js").TrickleRequest} request */
+  trickled({ candidateInit, target }) {
     let candidate;
     try {
-      candidate = JSON.parse(json);
+      candidate = JSON.parse(candidateInit);
     } catch {
       return;
     }
-    if (candidate?.candidate) (forSubscriber ? this.subscriber : this.publisher).candidate(candidate);
+    if (candidate?.candidate) (target === Target.SUBSCRIBER ? this.subscriber : this.publisher).candidate(candidate);
   }
 
   /** Its fields of a SyncState. */

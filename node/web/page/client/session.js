@@ -4,7 +4,7 @@
 import { DataLine } from "./data.js";
 import { DecoderWatch } from "./decoders.js";
 import { NODE_FAILURES } from "./failures.js";
-import { Action, Outcome, Reason, Target } from "./messages.js";
+import { Action, Outcome, Reason } from "./messages.js";
 import { Outbox } from "./outbox.js";
 import { inAudience, maySendData } from "./participant.js";
 import { PeerPair } from "./peerpair.js";
@@ -107,7 +107,9 @@ export class Session {
     this.token = token;
     this.#region = region;
     /** @type {Handlers} */
-    this.on = { event: ignore, changed: ignore, arrivals: ignore, packet: ignore, receipt: ignore, measured: ignore, ...on };
+    this.on = {
+      event: ignore, changed: ignore, arrivals: ignore, packet: ignore, receipt: ignore, measured: ignore, ...on,
+    };
     this.data = new DataLine((/** @type {DataPacket} */ packet) => this.on.packet(packet));
     this.#outbox = new Outbox((packet) => this.data.send(packet), (receipt) => this.on.receipt(receipt));
     this.publications = new Publications((request) => this.send(request), (event) => this.on.event(event));
@@ -243,7 +245,9 @@ export class Session {
   async #open(sid) {
     if (this.#witness) this.bases = [...new Set([this.#witness, ...this.bases.slice(1), this.bases[0]])];
     this.#witness = "";
-    const { base, attempt } = this.opening = { base: this.bases[0], since: performance.now(), attempt: new AbortController() };
+    const { base, attempt } = this.opening = {
+      base: this.bases[0], since: performance.now(), attempt: new AbortController(),
+    };
     /** @type {Socket} */
     const socket = await Socket.open(base, query(this.token, this.#region, sid), {
       message: (/** @type {SignalResponse} */ message) => this.socket === socket && this.#receive(message),
@@ -345,7 +349,8 @@ export class Session {
     setTimeout(() => {
       if (this.socket !== socket || !roster.short) return;
       // Only an update from the node replaces the attributes.
-      const stale = before.filter(({ identity, attributes }) => roster.participants.get(identity)?.attributes === attributes);
+      const stale = before.filter(({ identity, attributes }) =>
+        roster.participants.get(identity)?.attributes === attributes);
       roster.remove(stale.map(({ identity }) => identity));
       this.#rosterChanged([], stale);
     }, ABSENCE_TIMEOUT);
@@ -360,7 +365,7 @@ export class Session {
     else if (message.answer) peers?.answered(message.answer);
     else if (message.offer) peers?.subscriber.offered(message.offer);
     else if (message.mediaSectionsRequirement) peers?.publisher.negotiate();
-    else if (message.trickle) peers?.trickled(message.trickle.candidateInit, message.trickle.target === Target.SUBSCRIBER);
+    else if (message.trickle) peers?.trickled(message.trickle);
     else if (message.trackPublished) publications.confirmed(message.trackPublished);
     else if (message.trackUnpublished) publications.unpublished(message.trackUnpublished.trackSid);
     else if (message.mute) publications.moderated(message.mute);

@@ -20,7 +20,8 @@ export class CallAudio {
    */
   constructor(call, controller) {
     const { signal } = call, report = () => this.#report();
-    const players = document.body.appendChild(Object.assign(document.createElement("div"), { id: "sounds", hidden: true }));
+    const players = Object.assign(document.createElement("div"), { id: "sounds", hidden: true });
+    document.body.append(players);
     const mutedSpeech = new MutedSpeech(() => call.update(notify, t("mutedHint"), { important: true }));
     this.#call = call;
     this.#tab = new AudioTab(call.state.meeting.id, report, signal);

@@ -29,8 +29,8 @@ import { reconcileSizes } from "./videosizes.js";
  * @property {import("./preferences.js").Preferences} preferences
  * @property {string} panel the ID of the open side panel, or ""
  * @property {boolean} cameraMenuOpen
- * @property {{lowering: boolean, floorGivenAt: number}} floor lowering is set while the user's last request was to lower
- *   their hand
+ * @property {{lowering: boolean, floorGivenAt: number}} floor lowering is set while the user's last request was to
+ *   lower their hand
  * @property {import("./chat.js").Chat} chat
  * @property {import("./notices.js").Notices} notices
  * @property {import("./problems.js").Problems} problems
@@ -47,8 +47,8 @@ import { reconcileSizes } from "./videosizes.js";
  * @property {string} title
  * @property {string} invitation a link with which others can join, or ""
  *
- * @typedef {import("./model/model.js").State & {tracks: Record<InputName, MediaStreamTrack | null>}} Devices an input has
- *   a track while it is on
+ * @typedef {import("./model/model.js").State & {tracks: Record<InputName, MediaStreamTrack | null>}} Devices an input
+ *   has a track while it is on
  *
  * @typedef {object} Window
  * @property {boolean} hidden the tab is in the background

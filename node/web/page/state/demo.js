@@ -1,5 +1,6 @@
 // @ts-check
-// How maille dev shows the mesh to a first visitor: a guest in another region, and a node that stops during the meeting.
+// How maille dev shows the mesh to a first visitor: a guest in another region, and a node that stops during the
+// meeting.
 import { Outage, arrived } from "../client/outage.js";
 import { list } from "../client/regions.js";
 import { sleep } from "../client/sleep.js";
@@ -14,7 +15,9 @@ const SAMPLE_INTERVAL = 50, SETTLED_TIME = 1000, RETURN_TIMEOUT = 30_000;
 /** With fewer nodes, the cluster would lose its quorum. */
 const MIN_NODES = 3;
 
-/** @extends {Store<{inviting: boolean, stopped: string, report: string}>} stopped is a region, until its node is back */
+/**
+ * @extends {Store<{inviting: boolean, stopped: string, report: string}>} stopped is a region, until its node is back
+ */
 export class Demo extends Store {
   #call;
   #session;

@@ -32,7 +32,9 @@ export class Inbox {
     const call = this.#call, { participantIdentity: from, user, transcription } = packet;
     const message = this.#chat.read(packet);
     if (message) return call.update(receiveMessage, message);
-    if (transcription) return call.update(addSegments, transcription.transcribedParticipantIdentity, transcription.segments);
+    if (transcription) {
+      return call.update(addSegments, transcription.transcribedParticipantIdentity, transcription.segments);
+    }
     // The node adds the sender to every packet of a client.
     if (user && !from) return this.#receiveFromServer(user.topic ?? "", user.payload);
     const reaction = user && !user.topic && readReaction(user.payload);

@@ -7,8 +7,8 @@ import { t } from "../i18n.js";
 
 /**
  * @typedef {{name: string, room: string, token: string}} Fields
- * @typedef {{region: string, url: string, rtt: number | null}} Region rtt is in ms: null until it is measured, and NaN if
- *   no node has answered
+ * @typedef {{region: string, url: string, rtt: number | null}} Region rtt is in ms: null until it is measured, and NaN
+ *   if no node has answered
  *
  * @typedef {object} LobbyState
  * @property {boolean} shown

@@ -52,8 +52,10 @@ export function followSelf(state, before) {
     const on = mayPublish(self, SOURCES[input]);
     emit(state, { type: "device", event: { type: "allowed", input, on, expected: listens(self) } });
   }
-  if (!before.sid) emit(state, { type: "device", event: { type: "entered", input: "microphone", participants: count } });
-  if (!before.sid || state.arriving) return;
+  if (!before.sid) {
+    return emit(state, { type: "device", event: { type: "entered", input: "microphone", participants: count } });
+  }
+  if (state.arriving) return;
 
   /** @type {(topic: string, text: string) => void} */
   const report = (topic, text) => notify(state, text, { topic, important: true });

@@ -82,7 +82,8 @@ export function observeConnection({ problems, room, stage, preferences }, report
     ["cpuLimited", report.some((row) => row.active && row.qualityLimitationReason === "cpu")],
     // A working microphone picks up some noise. Its track is muted if the system withholds the audio.
     ["microphoneSilent", microphone !== null
-      && (microphone.muted || report.some((row) => row.trackIdentifier === microphone.id && row.totalAudioEnergy === 0))],
+      && (microphone.muted
+        || report.some((row) => row.trackIdentifier === microphone.id && row.totalAudioEnergy === 0))],
     ["poorConnection", poor && !room.recovering && !preferences.lowBandwidth],
   ];
   for (const [advice, applies] of sample) {

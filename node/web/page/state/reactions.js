@@ -1,5 +1,6 @@
 // @ts-check
-// Reactions. Each is a reliable packet without a topic, as La Suite Meet sends them. For a crowd, the node sends totals.
+// Reactions. Each is a reliable packet without a topic, as La Suite Meet sends them. For a crowd, the node sends
+// totals.
 import { t } from "../i18n.js";
 import { isDue } from "./effects.js";
 import { notify } from "./notices.js";

@@ -44,7 +44,9 @@ function enterAnotherRoom(state) {
  */
 export function announceArrivals(state, joined, left) {
   if (state.room.count > SMALL_MEETING_LIMIT || inAudience(state.room.self)) return;
-  const sentences = [...joined.map(({ name }) => t("cameIn", { name })), ...left.map(({ name }) => t("wentOut", { name }))];
+  const sentences = [
+    ...joined.map(({ name }) => t("cameIn", { name })), ...left.map(({ name }) => t("wentOut", { name })),
+  ];
   notify(state, sentences.slice(0, NAME_LIMIT).join(". "));
 }
 

@@ -16,15 +16,16 @@ import { listens } from "./permissions.js";
 /** @import { Picture } from "./layout/pictures.js" */
 
 /**
- * @typedef {Picture & {big: boolean, pinned: boolean, received: boolean}} Tile received is false for the user's own, and
- *   for a camera that they do without
+ * @typedef {Picture & {big: boolean, pinned: boolean, received: boolean}} Tile received is false for the user's own,
+ *   and for a camera that they do without
  * @typedef {{width: number, height: number}} Box in px
  *
  * @typedef {object} Stage
  * @property {import("./layout/pins.js").Pins} pins
  * @property {import("./layout/seating.js").Seating} seating
  * @property {{who: string, since: number}} spotlight the participant whom the speaker view shows large
- * @property {boolean | null} expand the user's choice for a shared screen, until the phone is turned or the sharing ends
+ * @property {boolean | null} expand the user's choice for a shared screen, until the phone is turned or the sharing
+ *   ends
  * @property {number} zoom of a shared screen
  * @property {ReadonlyMap<string, "wide" | "upright">} shapes of the videos that have a frame, by the key of their tile
  * @property {Map<string, Picture>} pictures of all pages, by key. reconcileStage derives this and the rest.
@@ -130,10 +131,13 @@ export function reconcileStage(state, before) {
     : staged && beside.length ? arrangePinned(Math.min(count - 1, beside.length + 1), width, height)
     : arrange(count, width, height, Boolean(staged));
   Object.assign(stage, { layout, pair: Boolean(partner) });
-  if (!stage.expanded) stage.seating = seat(stage.seating, pictures, fixed, Math.max(1, layout.seats - beside.length), now);
+  const seats = Math.max(1, layout.seats - beside.length);
+  if (!stage.expanded) stage.seating = seat(stage.seating, pictures, fixed, seats, now);
 
-  stage.tiles = (stage.expanded ? fixed : stage.seating.shown).flatMap((key) => pictures.get(key) ?? []).map((picture) => {
-    const { key, screen, mine } = picture, wanted = screen || !preferences.lowBandwidth || pins.interpreters.includes(key);
+  const shown = (stage.expanded ? fixed : stage.seating.shown).flatMap((key) => pictures.get(key) ?? []);
+  stage.tiles = shown.map((picture) => {
+    const { key, screen, mine } = picture;
+    const wanted = screen || !preferences.lowBandwidth || pins.interpreters.includes(key);
     return { ...picture, big: key === staged, pinned: isPinned(pins, key), received: wanted && !mine };
   });
   const shapes = [...stage.shapes].filter(([key]) => stage.tiles.some((tile) => tile.key === key));

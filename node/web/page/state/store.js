@@ -3,8 +3,8 @@
 
 /**
  * A transition is a pure function that edits a draft of the state. It may assign the properties of the state and of its
- * parts, such as state.chat.unread. Anything deeper, and every array, Map and Set, is shared with the previous state, so
- * it must be replaced instead of changed. A view can therefore compare those by identity.
+ * parts, such as state.chat.unread. Anything deeper, and every array, Map and Set, is shared with the previous state,
+ * so it must be replaced instead of changed. A view can therefore compare those by identity.
  * @template State
  * @template {unknown[]} [Args=[]]
  * @typedef {(state: State, ...args: Args) => unknown} Transition

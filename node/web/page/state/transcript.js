@@ -50,7 +50,8 @@ export function readStatus({ state, transcript, minutes, language, languages, ro
   if (state === "stopped") return STOPPED;
   const codes = Array.isArray(languages) ? languages.slice(0, LANGUAGE_LIMIT) : undefined;
   return {
-    state: state === "slow" || state === "down" ? state : "running", // a later release's state must still show the notice
+    // A later release's state must still show the notice.
+    state: state === "slow" || state === "down" ? state : "running",
     transcript: Boolean(transcript), minutes: Boolean(minutes), roomMicrophones: Boolean(roomMicrophones), language,
     languages: codes?.filter((code) => LANGUAGE_CODE.test(code)),
   };

@@ -19,9 +19,9 @@ const FULL_SIZE = { width: 7680, height: 4320, fps: 0 };
 /** In a call of two, meeting.css crops a wide video to fill the stage, between a square and this ratio. */
 const WIDEST_CROP = 2.25;
 /**
- * In ms. Cameras keep their layers while a screen share starts. Their tiles shrink at that moment, and a lower layer needs
- * a keyframe, which would compete with the screen's first frames for the presenter's CPU and uplink. The time covers the
- * negotiations and those frames. The node still reacts to a slow downlink.
+ * In ms. Cameras keep their layers while a screen share starts. Their tiles shrink at that moment, and a lower layer
+ * needs a keyframe, which would compete with the screen's first frames for the presenter's CPU and uplink. The time
+ * covers the negotiations and those frames. The node still reacts to a slow downlink.
  */
 const HOLD_TIME = 2500;
 

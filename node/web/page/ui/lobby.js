@@ -81,7 +81,8 @@ function identityFields(lobby, nameLimit) {
   const field = (name, props) => [
     h("label", { for: name, hidden: props.hidden }, t(name)),
     h("input", {
-      id: name, name, defaultValue: fields[name], oninput: ({ target }) => lobby.edit({ [name]: target.value }), ...props,
+      id: name, name, defaultValue: fields[name], oninput: ({ target }) => lobby.edit({ [name]: target.value }),
+      ...props,
       ...missing === name && { "aria-invalid": true, "aria-describedby": "problem" },
     }),
   ];
@@ -161,7 +162,8 @@ function regionChoice(lobby) {
     h("legend", {}, t("region")),
     hint(t("regionHint"), { id: "region-hint" }),
     h("div", { id: "region-list", class: "choices" }, regions.map((entry, i) => {
-      const { region, rtt } = entry, distance = rtt === null ? t("measuring") : Number.isNaN(rtt) ? t("away") : millis(rtt);
+      const { region, rtt } = entry;
+      const distance = rtt === null ? t("measuring") : Number.isNaN(rtt) ? t("away") : millis(rtt);
       // A click on the region that is already checked makes it the user's choice too, but is no change.
       const onclick = () => lobby.set({ wantedRegion: region });
       return h("label", { key: region, class: "choice" },

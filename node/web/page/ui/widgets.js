@@ -113,8 +113,8 @@ export const select = ({ defaultValue, ...props }, options) =>
     h("option", { key: value, value, selected: value === defaultValue }, label)));
 
 /**
- * The place for a Feedback's error and confirmation. Both stay while they are empty, because a screen reader skips a live
- * region that appears together with its text.
+ * The place for a Feedback's error and confirmation. Both stay while they are empty, because a screen reader skips a
+ * live region that appears together with its text.
  * @param {Feedback} feedback
  * @param {Props} [props]
  */

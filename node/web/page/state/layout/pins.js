@@ -30,7 +30,8 @@ const interprets = ({ sid, screen, mine, participant }) => participant.interpret
  */
 export const followPins = ({ chosen, dismissed }, pictures) => ({
   chosen: chosen.filter((key) => pictures.has(key)), dismissed,
-  interpreters: [...pictures.values()].filter(interprets).map(({ key }) => key).filter((key) => !dismissed.includes(key)),
+  interpreters: [...pictures.values()].filter(interprets).map(({ key }) => key)
+    .filter((key) => !dismissed.includes(key)),
 });
 
 /**

@@ -32,13 +32,16 @@ export const NO_SEATING = { page: 0, pages: 1, shown: [], order: [], spokeAt: ne
  */
 export function seat(before, pictures, fixed, seats, now) {
   const spokeAt = new Map([...before.spokeAt].filter(([, at]) => now - at < SPEAKER_TIMEOUT));
-  for (const { key, participant, screen } of pictures.values()) if (participant.speaking && !screen) spokeAt.set(key, now);
+  for (const { key, participant, screen } of pictures.values()) {
+    if (participant.speaking && !screen) spokeAt.set(key, now);
+  }
   const order = [...new Set([...before.order.filter((key) => pictures.has(key)), ...pictures.keys()])];
   const seated = () => order.filter((key) => !fixed.includes(key));
   const pages = Math.max(1, Math.ceil(seated().length / seats)), page = Math.min(before.page, pages - 1);
   // On a later page, a promotion would remove the very participant who starts to speak.
   if (page === 0 && pages > 1) {
-    const claims = seated().map((key) => ({ key, claim: claimOf(/** @type {Picture} */ (pictures.get(key)), spokeAt) }));
+    const claims = seated()
+      .map((key) => ({ key, claim: claimOf(/** @type {Picture} */ (pictures.get(key)), spokeAt) }));
     promote(order, claims, seats);
   }
   return { page, pages, order, spokeAt, shown: [...fixed, ...seated().slice(page * seats, (page + 1) * seats)] };
@@ -52,7 +55,8 @@ export function seat(before, pictures, fixed, seats, now) {
  */
 function promote(order, claims, seats) {
   const weakest = claims.slice(0, seats).sort((a, b) => a.claim - b.claim);
-  const strongest = claims.slice(seats).filter(({ claim }) => claim > weakest[0].claim).sort((a, b) => b.claim - a.claim);
+  const strongest = claims.slice(seats).filter(({ claim }) => claim > weakest[0].claim)
+    .sort((a, b) => b.claim - a.claim);
   for (const [i, leaving] of weakest.entries()) {
     const entering = strongest.at(i);
     if (!entering || entering.claim <= leaving.claim) return;

@@ -12,8 +12,8 @@ import { iconButton } from "../widgets.js";
 /** @import { CallParts } from "./screen.js" */
 
 /**
- * A card without text takes no space. Keep it in the list nevertheless, because a screen reader skips a live region that
- * appears together with its text.
+ * A card without text takes no space. Keep it in the list nevertheless, because a screen reader skips a live region
+ * that appears together with its text.
  * @typedef {object} Card
  * @property {string} id of the paragraph with its text
  * @property {string} text
@@ -95,7 +95,8 @@ function problemsCard(call) {
         id: "low-bandwidth-offer", type: "button", "data-focus-fallback": "more",
         onclick: () => call.update(saveBandwidth, true),
       }, t("lowBandwidthStart")),
-      keys.length > 0 && iconButton("close", t("dismiss"), { id: "problems-close", onclick: () => call.update(dismissProblems) }),
+      keys.length > 0
+        && iconButton("close", t("dismiss"), { id: "problems-close", onclick: () => call.update(dismissProblems) }),
     ],
   };
 }

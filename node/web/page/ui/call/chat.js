@@ -29,7 +29,8 @@ export function chatPanel(call) {
     memo("messages", [messages, open, moderates], () => h("div", {
       id: "messages", "aria-live": "off", "aria-labelledby": "chat-title", "data-focus-fallback": "messages",
       ...logProps(open, messages.findLast(({ mine }) => mine)?.key),
-    }, messages.map((message) => memo(message.key, [message, moderates], () => messageView(call, message, moderates))))),
+    }, messages.map((message) =>
+      memo(message.key, [message, moderates], () => messageView(call, message, moderates))))),
     composer(call));
 }
 
@@ -39,7 +40,8 @@ export function chatPanel(call) {
  * @param {boolean} moderates
  */
 function messageView(call, { id, from, name, marks, text, timestamp, edited, mine, delivery }, moderates) {
-  const date = new Date(timestamp), remove = () => call.attempt(() => call.extension.deleteMessage?.({ id, identity: from }));
+  const date = new Date(timestamp);
+  const remove = () => call.attempt(() => call.extension.deleteMessage?.({ id, identity: from }));
   return h("div", { class: [mine && "mine"], "data-delivery": delivery || null },
     h("p", { class: "from" },
       h("bdi", {}, mine ? t("you", { name }) : name), " ", h("span", { class: "mark" }, marks), " ",
@@ -55,7 +57,8 @@ function messageView(call, { id, from, name, marks, text, timestamp, edited, min
  * @param {string} text
  */
 export const textWithLinks = (text) => parts(text).map(({ text: words, href }) => (href
-  ? h("a", { href, target: "_blank", rel: "noopener noreferrer" }, words, h("span", { class: "quiet" }, ` ${t("newTab")}`))
+  ? h("a", { href, target: "_blank", rel: "noopener noreferrer" }, words,
+    h("span", { class: "quiet" }, ` ${t("newTab")}`))
   : words));
 
 /**

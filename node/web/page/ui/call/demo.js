@@ -23,7 +23,8 @@ export function demoView(demo, { meeting: { id: room }, room: { self, participan
       onclick: () => elsewhere && demo.invite(elsewhere.region),
     }, t("demoGuest", { place })),
     h("button", {
-      id: "demo-stop", type: "button", hidden: !demo.mayStop, "aria-disabled": stopped !== "", onclick: () => demo.stop(),
+      id: "demo-stop", type: "button", hidden: !demo.mayStop, "aria-disabled": stopped !== "",
+      onclick: () => demo.stop(),
     }, stopped ? t("demoStarts", { place: capital(stopped) }) : t("demoStop", { place: capital(self.region) })),
     elsewhere && h("a", {
       id: "demo-other", ...newTab,

@@ -70,8 +70,11 @@ export class FloatingWindow {
 function floatingView(call) {
   const { state } = call, { tiles, floating } = state.stage, cards = cardsOf(call, call.parts());
   /** @param {string[]} ids */
-  const sentences = (...ids) => indicatorsOf(state).filter(({ id }) => ids.includes(id)).map(({ sentence }) => sentence);
-  const status = [...cards.map(({ text }) => text), ...sentences("hands"), ...state.notices.queue.map(({ text }) => text)];
+  const sentences = (...ids) =>
+    indicatorsOf(state).filter(({ id }) => ids.includes(id)).map(({ sentence }) => sentence);
+  const status = [
+    ...cards.map(({ text }) => text), ...sentences("hands"), ...state.notices.queue.map(({ text }) => text),
+  ];
   const leave = () => {
     call.requestLeave();
     if (document.querySelector("dialog[open]")) window.focus(); // it has a question, as for the last host who leaves
@@ -85,7 +88,8 @@ function floatingView(call) {
       h("p", {}, status.filter(Boolean).join(" ")),
       box("answers", cards.map(({ id, text, answer }) => text && answer
         && h("button", { key: `${id} ${answer.subject}`, class: "primary", onclick: answer.run }, answer.label))),
-      [describeInput(call, "microphone"), describeInput(call, "camera")].map(({ label, props }) => h("button", props, label)),
+      [describeInput(call, "microphone"), describeInput(call, "camera")]
+        .map(({ label, props }) => h("button", props, label)),
       h("button", { id: "leave", class: "danger", onclick: leave }, t("leave"))),
   ];
 }

@@ -47,7 +47,8 @@ export function header(call) {
       connection(state.room),
       h("div", { class: "indicators" }, indicators.map(indicator)),
       pager(call),
-      toolButton("invite", t("copy"), { id: "copy", hidden: !state.meeting.invitation, onclick: () => call.copyInvitation() })),
+      toolButton("invite", t("copy"),
+        { id: "copy", hidden: !state.meeting.invitation, onclick: () => call.copyInvitation() })),
     explanations(indicators.filter(({ sentence }) => sentence)),
   ];
 }
@@ -137,6 +138,7 @@ function pager(call) {
     id: "pager", "aria-label": t("pages"), hidden: pages === 1, "data-repeatable": true, "data-focus-fallback": "grid",
   },
   iconButton("previous", t("previousPage"), { id: "page-previous", onclick: () => call.update(turnPage, -1) }),
-  h("span", { id: "page-number", "data-short": `${page + 1}/${pages}`, sync }, t("pageOf", { n: page + 1, total: pages })),
+  h("span", { id: "page-number", "data-short": `${page + 1}/${pages}`, sync },
+    t("pageOf", { n: page + 1, total: pages })),
   iconButton("next", t("nextPage"), { id: "page-next", onclick: () => call.update(turnPage, 1) }));
 }

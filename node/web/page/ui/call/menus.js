@@ -28,7 +28,8 @@ export const menu = (id, label, props, ...content) =>
  * @param {string} title
  */
 export const titleBar = (id, title) =>
-  box("title-bar", h("h2", {}, title), iconButton("close", t("close"), { popovertarget: id, popovertargetaction: "hide" }));
+  box("title-bar", h("h2", {}, title),
+    iconButton("close", t("close"), { popovertarget: id, popovertargetaction: "hide" }));
 
 /** @param {HTMLElement} popover */
 const buttonsOf = (popover) => [...popover.querySelectorAll("button")].filter(({ hidden }) => !hidden);
@@ -111,7 +112,8 @@ export function settingsDialog(call) {
   return h("dialog", { id: "devices", "aria-labelledby": "devices-title" },
     box("title-bar",
       h("h2", { id: "devices-title" }, t("openDevices")),
-      iconButton("close", t("close"), { id: "devices-close", onclick: ({ target }) => target.closest("dialog").close() })),
+      iconButton("close", t("close"),
+        { id: "devices-close", onclick: ({ target }) => target.closest("dialog").close() })),
     option("cues", "sounds", t("cues")),
     option("muted-hint", "mutedHint", t("mutedHintOption")),
     hint(t("shortcutsAlways", { key: platform.apple ? "⌘" : "Ctrl" }), { id: "shortcuts-always" }),

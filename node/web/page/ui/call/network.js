@@ -22,8 +22,9 @@ export const networkToggle = (call) => panelToggle(call, { id: "network", symbol
 /** @param {Call} call */
 export function networkPanel(call) {
   const { state } = call, videos = state.stage.tiles.filter(({ received, sid }) => received && sid);
+  const scrolling = { class: "scroll", tabindex: 0, role: "group", "aria-labelledby": "network-title" };
   return sidePanel(call, { id: "network", closeLabel: t("closeNetwork") },
-    state.panel === "network" && h("div", { class: "scroll", tabindex: 0, role: "group", "aria-labelledby": "network-title" },
+    state.panel === "network" && h("div", scrolling,
       h("h3", {}, t("myConnection")),
       facts(connectionFacts(state.room), "network-mine"),
       h("h3", {}, t("picturesIn")),

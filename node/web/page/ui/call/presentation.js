@@ -20,7 +20,8 @@ export function presentationButtons(call) {
     onclick: () => call.update(zoomBy, factor),
   });
   return h("div", {
-    id: "presentation", role: "group", "aria-label": t("sharedScreen"), hidden: !presented, "data-focus-fallback": "grid",
+    id: "presentation", role: "group", "aria-label": t("sharedScreen"), hidden: !presented,
+    "data-focus-fallback": "grid",
   },
   iconButton(expanded ? "shrink" : "expand", label, {
     id: "full-screen", class: undefined, title: label, onclick: () => call.update(expandScreen, !expanded),

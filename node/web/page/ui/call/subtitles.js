@@ -63,7 +63,8 @@ function lines(call) {
       draw();
       const lineHeight = lineHeightOf(box);
       // Heights are rounded to whole pixels.
-      const rows = (/** @type {Element} */ { clientHeight }) => Math.max(2, Math.floor((clientHeight + 2) / lineHeight));
+      const rows = (/** @type {Element} */ { clientHeight }) =>
+        Math.max(2, Math.floor((clientHeight + 2) / lineHeight));
       call.update(scrollSubtitles, [...box.children].map((paragraph) => rows(paragraph) - 1), rows(box));
     }, SCROLL_INTERVAL);
     signal.addEventListener("abort", () => clearInterval(timer));
@@ -71,7 +72,8 @@ function lines(call) {
   return memo("lines", [rollUp, transcript], () => h("div", {
     id: "subtitles-lines", "data-hint": transcript.length ? "" : t("subtitlesWaiting"), connect,
     sync: (box) => { box.scrollTop = rollUp.offset * lineHeightOf(box); },
-  }, rollUp.paragraphs.map((paragraph) => h("p", { key: paragraph.id }, h("b", {}, paragraph.name), " ", body(paragraph)))));
+  }, rollUp.paragraphs.map((paragraph) =>
+    h("p", { key: paragraph.id }, h("b", {}, paragraph.name), " ", body(paragraph)))));
 }
 
 /**
@@ -79,7 +81,8 @@ function lines(call) {
  * @param {Paragraph} paragraph
  */
 const body = ({ segments, language: spoken }) =>
-  h("span", { class: "body", dir: "auto", lang: spoken || language }, segments.map(({ text }, i) => (i ? ` ${text}` : text)));
+  h("span", { class: "body", dir: "auto", lang: spoken || language },
+    segments.map(({ text }, i) => (i ? ` ${text}` : text)));
 
 /** @param {Call} call */
 export function transcriptPanel(call) {
@@ -90,7 +93,8 @@ export function transcriptPanel(call) {
     memo("language", [status.languages, spoken], () => h("label", { id: "own-language-field" },
       h("span", {}, t("ownLanguage")),
       select({
-        id: "own-language", value: spoken, onchange: ({ target }) => call.update(prefer, { spokenLanguage: target.value }),
+        id: "own-language", value: spoken,
+        onchange: ({ target }) => call.update(prefer, { spokenLanguage: target.value }),
       }, languageMenu(status.languages).map(({ code, name }) => ({ value: code, label: name }))))),
     checkbox(t("roomMicrophone"), {
       id: "room-microphone", checked: sharesMicrophone(state),
@@ -106,6 +110,7 @@ export function transcriptPanel(call) {
 function entry(paragraph) {
   const date = new Date(paragraph.started);
   return h("div", {},
-    h("p", { class: "from" }, h("bdi", {}, paragraph.name), " ", h("time", { datetime: date.toISOString() }, clock(date))),
+    h("p", { class: "from" }, h("bdi", {}, paragraph.name), " ",
+      h("time", { datetime: date.toISOString() }, clock(date))),
     body(paragraph));
 }

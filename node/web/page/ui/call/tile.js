@@ -77,12 +77,14 @@ export function tileView(call, tile, place) {
       pinned && "pinned",
     ],
   },
-  h("div", viewportProps(call, key), video(track, { onloadedmetadata: measure, onresize: measure, onemptied: measure })),
+  h("div", viewportProps(call, key),
+    video(track, { onloadedmetadata: measure, onresize: measure, onemptied: measure })),
   avatar("p", "face", participant.shortName),
   h("p", { class: "paused" }, room.paused.has(sid) && t("paused")),
   h("p", { class: "hand", "aria-hidden": true, hidden: !raised }, icon("hand"), h("span", {}, turn > 0 && turn)),
-  h("p", { class: "float", "aria-hidden": true }, reactions.recent.filter(({ from }) => from === key).slice(-REACTION_LIMIT)
-    .map(({ id, name: reaction }) => h("span", { key: id }, REACTIONS[reaction].emoji))),
+  h("p", { class: "float", "aria-hidden": true },
+    reactions.recent.filter(({ from }) => from === key).slice(-REACTION_LIMIT)
+      .map(({ id, name: reaction }) => h("span", { key: id }, REACTIONS[reaction].emoji))),
   h("p", { class: "caption" },
     icon("mic-off", { class: "mic" }), " ",
     h("span", { class: "who", dir: "auto" }, name), " ",

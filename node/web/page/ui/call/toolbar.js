@@ -24,8 +24,8 @@ import { subtitlesToggle, transcriptToggle } from "./subtitles.js";
 /** @import { CallParts } from "./screen.js" */
 
 /**
- * The places beside More and Leave on a phone. Each takes the first of its controls that is available, so that the others
- * stay where they are when a webinar's attendee is given a microphone and a camera.
+ * The places beside More and Leave on a phone. Each takes the first of its controls that is available, so that the
+ * others stay where they are when a webinar's attendee is given a microphone and a camera.
  */
 const COMPACT_SEATS = [["microphone", "react"], ["camera", "people-toggle"], ["hand"], ["chat-toggle"]];
 
@@ -40,7 +40,8 @@ const INPUT_BUTTONS = {
  * @param {string[]} available the IDs of the controls that are not hidden
  * @returns {string[]} the IDs of those that stay in a phone's toolbar
  */
-export const compactSeats = (available) => COMPACT_SEATS.flatMap((ids) => ids.find((id) => available.includes(id)) ?? []);
+export const compactSeats = (available) =>
+  COMPACT_SEATS.flatMap((ids) => ids.find((id) => available.includes(id)) ?? []);
 
 /**
  * @param {Call} call
@@ -126,8 +127,8 @@ function moreButtons(call, parts) {
 }
 
 /**
- * Describes the button of a microphone, a camera or a screen. A forbidden one stays focusable, and its click explains why
- * it does nothing.
+ * Describes the button of a microphone, a camera or a screen. A forbidden one stays focusable, and its click explains
+ * why it does nothing.
  * @param {Call} call
  * @param {keyof typeof INPUT_BUTTONS} input
  */

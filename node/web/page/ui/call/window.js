@@ -17,7 +17,8 @@ const MEDIA_QUERIES = {
 
 /** @param {import("../../state/callstore.js").CallStore} call */
 export function connectWindow(call) {
-  const { signal } = call, queries = Object.entries(MEDIA_QUERIES).map(([name, text]) => ({ name, query: matchMedia(text) }));
+  const { signal } = call;
+  const queries = Object.entries(MEDIA_QUERIES).map(([name, text]) => ({ name, query: matchMedia(text) }));
   const report = () => call.update(windowChanged, {
     hidden: document.visibilityState !== "visible",
     ...Object.fromEntries(queries.map(({ name, query }) => [name, query.matches])),
