@@ -112,7 +112,7 @@ func Handler(opts Options) http.Handler {
 }
 
 // Page serves the page with another script and style sheet, which are the bundles of that name. A feature uses it to
-// build on the pre-join and call screens; see page/call.js. Handler must be served on the same origin.
+// build on the pre-join and call screens; see page/page.js. Handler must be served on the same origin.
 func Page(regions func() []Region, bundle string) http.Handler {
 	p := &page{opts: Options{Regions: regions}, index: newIndex(rootTag(Options{}), bundle)}
 	return http.HandlerFunc(p.serveIndex)

@@ -3,7 +3,7 @@ package assets
 import "net/http"
 
 // Unbundled serves the source files that the pages of v1.3.0 ask for. directory is where that release kept them, such
-// as "node/web/page". Its route must end in "{name...}".
+// as "node/web/page". Its route must end in "{name...}". Delete it with the archive of v1.3.0.
 func Unbundled(directory string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		f, ok := archived()["v1.3.0"][directory+"/"+r.PathValue("name")]
