@@ -5,6 +5,7 @@ import { languageMenu } from "../../../../web/page/state/spokenlanguage.js";
 import { confirmed } from "../../../../web/page/ui/dialogs.js";
 import { h, memo } from "../../../../web/page/ui/elements.js";
 import { fold } from "../../../../web/page/ui/popovers.js";
+import { focus } from "../../../../web/page/ui/render.js";
 import {
   actionButton, box, button, choice, feedbackArea, field, heading, hint, select, toolButton,
 } from "../../../../web/page/ui/widgets.js";
@@ -27,7 +28,9 @@ export const hostToggle = () => toolButton("shield", t("hostButton"), {
 export function hostPanel(moderation) {
   const { controls, context: { session } } = moderation, { feedback } = controls;
   const { recording } = moderation.call.state.room;
-  const props = { id: "host", popover: "auto", role: "dialog", onfocusout: foldBehindFocus, ...FALLBACK };
+  const props = {
+    id: "host", popover: "auto", role: "dialog", onfocusout: foldBehindFocus, onbeforetoggle: returnFocus, ...FALLBACK,
+  };
   return memo("host", [controls.state, feedback.state, recording], () =>
     h("div", { ...props, "aria-label": t("hostControls") },
       box("row spread",
@@ -63,6 +66,14 @@ export function hostPanel(moderation) {
  */
 function foldBehindFocus({ currentTarget: panel, relatedTarget: next }) {
   if (next instanceof Element && !next.closest("#host, #host-toggle")) setTimeout(() => fold(panel));
+}
+
+/**
+ * The browser only returns the focus to the element that had it, and a resize can have replaced the panel's button.
+ * @param {ToggleEvent & {currentTarget: HTMLElement}} event
+ */
+function returnFocus({ currentTarget: panel, newState }) {
+  if (newState === "closed" && panel.matches(":focus-within")) focus("host-toggle", "more");
 }
 
 /**
