@@ -40,6 +40,6 @@ export const shows = (page, selector, text = "") => until(`${selector} shows "${
  * @returns {Promise<void>}
  */
 export const say = (page, text) => page.evaluate((text) => {
-  document.getElementById("text").value = text;
+  Object.assign(document.getElementById("text"), { value: text }).dispatchEvent(new Event("input"));
   document.getElementById("say").requestSubmit();
 }, text);
