@@ -6,6 +6,7 @@ import { goBack } from "../../state/panels.js";
 import { windowChanged } from "../../state/room.js";
 import { expandScreen } from "../../state/stage.js";
 import { catchBack } from "../backbutton.js";
+import { draw } from "../render.js";
 import { pressShortcut } from "./shortcuts.js";
 
 /** The same as in meeting.css and controls.css. */
@@ -23,7 +24,11 @@ export function connectWindow(call) {
     hidden: document.visibilityState !== "visible",
     ...Object.fromEntries(queries.map(({ name, query }) => [name, query.matches])),
   });
-  for (const { query } of queries) query.addEventListener("change", report, { signal });
+  const resize = () => {
+    report();
+    draw(); // in the same frame as the style sheet changes
+  };
+  for (const { query } of queries) query.addEventListener("change", resize, { signal });
   document.addEventListener("visibilitychange", report, { signal });
   report();
   document.addEventListener("fullscreenchange", () => {
