@@ -118,6 +118,23 @@ async function converse(ctx) {
   });
 }
 
+async function hideSelfView(ctx) {
+  const [grace, zoe] = ctx.guests, { page } = grace.view;
+  const toggle = async () => { for (const button of ["#more", "#self-view"]) await page.click(button); };
+  await toggle();
+  await page.waitForSelector("#camera-on:visible");
+  assert(!(await tiles(grace)).some(({ mine }) => mine), "Grace still sees her own tile");
+  // A video's currentTime advances even without frames.
+  const frames = () => zoe.view.page.locator("#grid > li:not(.blank)", { hasText: "Grace" }).locator("video")
+    .evaluate((video) => video.getVideoPlaybackQuality().totalVideoFrames);
+  const before = await frames();
+  await until("Zoé still receives Grace's camera", 10, async () => (await frames()) > before + 20);
+  await shot(ctx, grace, "self-view-hidden");
+  await toggle();
+  await page.waitForSelector("#grid > .mirror:not(.blank)");
+  assert(await page.isHidden("#camera-on"), "the camera indicator stays beside Grace's own tile");
+}
+
 async function part(ctx) {
   const [grace, zoe] = ctx.guests;
   await grace.view.page.click("#leave");
@@ -138,6 +155,7 @@ export default [
   { name: "the built-in page joins, in English and in French", seconds: 50, run: enter, vital: true },
   { name: "guests of the page and livekit-client see and hear each other", seconds: 60, run: meet },
   { name: "guests chat with livekit-client, and mute", seconds: 50, run: converse },
+  { name: "a guest hides their own video, and the others still receive it", seconds: 30, run: hideSelfView },
 ];
 
 /** Comes last: what other cases do with the guests lies between. */

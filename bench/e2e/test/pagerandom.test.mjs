@@ -72,6 +72,8 @@ function check(call) {
   assert(chat.unread.every((key) => keys.includes(key)), "an unread message is missing");
   assert(stage.tiles.every(({ participant }) => room.participants.get(participant.identity) === participant),
     "a tile is outdated");
+  assert(!call.state.preferences.selfViewHidden || stage.tiles.every(({ mine, screen }) => !mine || screen),
+    "the user's hidden camera has a tile");
   const onScreen = stage.tiles.filter(({ received }) => received).flatMap(({ participant }) => participant.tracks);
   for (const [sid, { width }] of stage.sizes) {
     assert(onScreen.some((track) => track.sid === sid), "a video is requested that has no tile");

@@ -8,6 +8,7 @@ import { announcePrivacy } from "./privacy.js";
 import { initialProblems } from "./problems.js";
 import { initialReactions, reconcileReactions } from "./reactions.js";
 import { initialRoomMicrophone, reconcileRoomMicrophone } from "./roommicrophone.js";
+import { announceUnseenCamera } from "./selfview.js";
 import { initialSpokenLanguage, reconcileSpokenLanguage } from "./spokenlanguage.js";
 import { announcePresenter, initialStage, reconcileStage } from "./stage.js";
 import { next } from "./store.js";
@@ -97,7 +98,7 @@ export const initialCall = (start) => ({
  */
 const RECONCILERS = [
   reconcileChat, announcePrivacy, reconcileSpokenLanguage, reconcileRoomMicrophone, reconcileStage, reconcileSizes,
-  reconcilePeople, announceHands, announcePresenter, reconcileReactions, reconcileNotices,
+  reconcilePeople, announceHands, announcePresenter, announceUnseenCamera, reconcileReactions, reconcileNotices,
 ];
 
 /**

@@ -13,6 +13,8 @@ const DEFAULTS = {
   view: "grid",
   /** No cameras are received. */
   lowBandwidth: false,
+  /** The user's own camera has no tile. It is still published. */
+  selfViewHidden: false,
   subtitlesSize: "medium",
   /** ISO 639-1, or "" to have it detected. */
   spokenLanguage: "",
@@ -34,6 +36,7 @@ const KEYS = {
   singleKeys: [memory, "shortcuts"],
   view: [memory, "view"],
   lowBandwidth: [tabMemory, "low-bandwidth"],
+  selfViewHidden: [memory, "self-view-hidden"],
   subtitlesSize: [memory, "subtitles-size"],
   spokenLanguage: [memory, "spoken-language"],
   roomMicrophone: [memory, "room-microphone"],

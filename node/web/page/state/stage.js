@@ -114,13 +114,17 @@ export function setShape({ stage }, key, { width, height }) {
 export function reconcileStage(state, before) {
   const { stage, room, window, preferences, now } = state;
   const participants = [...room.participants.values()].filter((participant) => !listens(participant));
-  const pictures = stage.pictures = picturesOf(participants, room.self), all = [...pictures.values()];
+  const pictures = stage.pictures = picturesOf(participants, room.self);
+  // A call of two keeps its layout without the inset, so the hidden tile still counts here.
+  const other = partnerOf([...pictures.values()]);
+  if (preferences.selfViewHidden) pictures.delete(room.self.identity);
+  const all = [...pictures.values()];
   const pins = stage.pins = followPins(stage.pins, pictures), pinned = stagedPin(pins, pictures);
 
   const spotlight = Object.assign(new Spotlight(), stage.spotlight);
   const speaker = spotlight.follow(participants.filter((participant) => participant !== room.self), now);
   stage.spotlight = { ...spotlight };
-  const partner = pinned ? "" : partnerOf(all);
+  const partner = pinned ? "" : other;
   /** @type {string} */
   const staged = partner || large(all, { pinned, view: preferences.view, speaker });
   followPresentation(state, before, pictures.get(staged));

@@ -6,6 +6,7 @@ import { handQueue } from "../../state/hands.js";
 import { placeOf } from "../../state/names.js";
 import { listens } from "../../state/permissions.js";
 import { privacyNotices } from "../../state/privacy.js";
+import { cameraOnUnseen } from "../../state/selfview.js";
 import { turnPage } from "../../state/stage.js";
 import { h } from "../elements.js";
 import { fold } from "../popovers.js";
@@ -77,11 +78,13 @@ function connection({ self, participants, quality, recovering, connection: { rtt
  * @param {Readonly<CallState>} state
  * @returns {Indicator[]}
  */
-export function indicatorsOf({ room, subtitles }) {
+export function indicatorsOf(state) {
+  const { room, subtitles } = state, camera = cameraOnUnseen(state) ? t("cameraStillOn") : "";
   const { recording, transcribing, trouble } = privacyNotices(room.recording, subtitles.status);
   return [
     { id: "recording", symbol: "recorder", sentence: recording, label: t("recordingTab") },
     { id: "transcribing", symbol: "subtitles", sentence: transcribing, label: t("transcribingShort") },
+    { id: "camera-on", symbol: "cam", sentence: camera, label: t("cameraStillOnShort") },
     { id: "speech-trouble", symbol: "warning", sentence: trouble },
     { id: "webinar-line", symbol: "people", ...describeWebinar(room) },
     { id: "hands", symbol: "hand", ...describeHands(room) },

@@ -79,7 +79,7 @@ function list(call, name) {
 function actionsFor(call, participant) {
   const { identity } = participant, pinned = isPinned(call.state.stage.pins, identity);
   const pin = { label: t(pinned ? "unpinShort" : "pinShort"), run: () => call.update(togglePin, identity) };
-  return [...listens(participant) ? [] : [pin], ...call.feature?.actions?.(participant) ?? []];
+  return [...call.state.stage.pictures.has(identity) ? [pin] : [], ...call.feature?.actions?.(participant) ?? []];
 }
 
 /**

@@ -2,6 +2,7 @@
 // The middle of the call: the tiles, the buttons of a shared screen, and the subtitles.
 import { number, t } from "../../i18n.js";
 import { handQueue } from "../../state/hands.js";
+import { listens } from "../../state/permissions.js";
 import { REACTIONS } from "../../state/reactions.js";
 import { windowChanged } from "../../state/room.js";
 import { h } from "../elements.js";
@@ -14,11 +15,14 @@ import { tileView } from "./tile.js";
 
 /** @param {Call} call */
 export function stage(call) {
-  const { stage: { pictures }, reactions } = call.state;
+  const { stage: { pictures }, reactions, room } = call.state;
+  // Unless the user only listens, the stage is empty because they have hidden their own tile.
+  const empty = listens(room.self) ? t("emptyStage")
+    : `${room.count > 1 ? "" : t("alone")} ${t("selfViewHidden")}`.trim();
   return h("main", {},
     call.demo && demoView(call.demo, call.state),
     presentationButtons(call),
-    h("p", { id: "empty-stage", hidden: pictures.size > 0 }, t("emptyStage")),
+    h("p", { id: "empty-stage", hidden: pictures.size > 0 }, empty),
     h("p", { id: "applause" }, Object.entries(reactions.totals).map(([name, n]) => {
       const { emoji, text } = REACTIONS[name], total = number(n, 0);
       return h("span", { key: name, role: "img", "aria-label": `${t(text)} ${total}` }, `${emoji} ${total}`);

@@ -8,6 +8,7 @@ import { listens, mayReact } from "../../state/permissions.js";
 import { saveBandwidth } from "../../state/problems.js";
 import { REACTIONS } from "../../state/reactions.js";
 import { toggleInput } from "../../state/room.js";
+import { toggleSelfView } from "../../state/selfview.js";
 import { toggleView } from "../../state/stage.js";
 import { h } from "../elements.js";
 import { toolButton } from "../widgets.js";
@@ -108,10 +109,13 @@ function movableControls(call, parts) {
  * @param {CallParts} parts
  */
 function moreButtons(call, parts) {
-  const { view, lowBandwidth } = call.state.preferences, speaker = view === "speaker";
+  const { view, lowBandwidth, selfViewHidden } = call.state.preferences, speaker = view === "speaker";
   return [
     toolButton(speaker ? "grid" : "speaker", t(speaker ? "showGrid" : "showSpeaker"), {
       id: "view", onclick: () => call.update(toggleView),
+    }),
+    toolButton(selfViewHidden ? "eye" : "eye-off", t(selfViewHidden ? "selfViewShow" : "selfViewHide"), {
+      id: "self-view", hidden: listens(call.state.room.self), onclick: () => call.update(toggleSelfView),
     }),
     toolButton("network", t(lowBandwidth ? "lowBandwidthStop" : "lowBandwidthStart"), {
       id: "low-bandwidth", onclick: () => call.update(saveBandwidth, !lowBandwidth),
