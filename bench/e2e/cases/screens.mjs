@@ -175,7 +175,7 @@ async function knockAgain({ latecomer }) {
   await latecomer.check("refused", "#outcome[data-reason=refused]");
 }
 
-async function moderate({ host, guest }) {
+async function moderate({ host, guest, latecomer }) {
   const row = `#people-list li:has-text("${NAME}")`;
   async function act(label, screen) {
     await host.press(`${row} > button`);
@@ -207,6 +207,7 @@ async function moderate({ host, guest }) {
   await host.check("confirmation", "dialog[open]", NAME);
   await host.press("#confirm-yes");
   await guest.check("removed", "#outcome[data-reason=removed]");
+  await latecomer.sees("#outcome[data-reason=refused]"); // they poll, and the meeting's end would cancel the refusal
   await host.press("#host-toggle");
   await host.press("#end");
   await host.press("#confirm-yes");
