@@ -7,7 +7,7 @@ import { devicesChanged } from "../../../node/web/page/state/room.js";
 import { toggleSelfView } from "../../../node/web/page/state/selfview.js";
 import { togglePin } from "../../../node/web/page/state/stage.js";
 import { indicatorsOf } from "../../../node/web/page/ui/call/header.js";
-import { stage } from "../../../node/web/page/ui/call/stage.js";
+import { stage } from "../../../node/web/page/ui/call/grid.js";
 import { TestCall } from "./pagecall.mjs";
 
 const indicator = (call) => indicatorsOf(call.state).find(({ id }) => id === "camera-on").sentence;

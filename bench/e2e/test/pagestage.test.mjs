@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { t } from "../../../node/web/page/i18n.js";
-import { picturesOf } from "../../../node/web/page/state/layout/pictures.js";
+import { tilesOf } from "../../../node/web/page/state/layout/tiles.js";
 import { NO_SEATING, seat } from "../../../node/web/page/state/layout/seating.js";
 import { marksOf } from "../../../node/web/page/state/names.js";
 import { openPanel } from "../../../node/web/page/state/panels.js";
@@ -19,7 +19,7 @@ test("speakers, hands and open microphones take the seats of the first page, and
   const call = new TestCall(crowd(149)), { roster } = call;
   let seating = NO_SEATING, now = 0;
   const page = (...fixed) => {
-    seating = seat(seating, picturesOf([...roster.participants.values()], roster.self), fixed, 4, now += 100);
+    seating = seat(seating, tilesOf([...roster.participants.values()], roster.self), fixed, 4, now += 100);
     return seating.shown.join(" ");
   };
   assert.equal(page(), "me p1 p2 p3");

@@ -9,13 +9,19 @@ export const canChooseSpeaker = () => "setSinkId" in HTMLMediaElement.prototype 
 const trackOf = ({ srcObject }) => (srcObject instanceof MediaStream && srcObject.getTracks()[0]) || null;
 
 /**
+ * A video that is moved in the document, or interrupted by the system, pauses.
+ * @param {HTMLVideoElement} video
+ */
+export function resumeVideo(video) {
+  if (video.paused && video.srcObject) video.play().catch(() => {});
+}
+
+/**
  * @param {HTMLVideoElement} video
  * @param {MediaStreamTrack | null} track
  */
 export function showVideo(video, track) {
-  // A video that is moved in the document, or interrupted by the system, pauses.
-  const play = () => video.srcObject && video.paused && video.play().catch(() => {});
-  if (trackOf(video) === track) return void play();
+  if (trackOf(video) === track) return resumeVideo(video);
   // In low-power mode, Safari covers a video that has autoplay with a play button.
   video.autoplay = !platform.webkit;
   const stream = video.srcObject = track && new MediaStream([track]);
@@ -24,7 +30,7 @@ export function showVideo(video, track) {
   setTimeout(() => {
     if (video.srcObject !== stream) return;
     video.srcObject = stream;
-    play();
+    resumeVideo(video);
   });
 }
 

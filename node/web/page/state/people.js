@@ -4,7 +4,7 @@ import { inAudience } from "../client/participant.js";
 import { language } from "../i18n.js";
 import { emit } from "./effects.js";
 import { marksOf } from "./names.js";
-import { listens } from "./permissions.js";
+import { onlyListens } from "./permissions.js";
 
 /** @import { Participant } from "../client/participant.js" */
 /** @import { CallState } from "./call.js" */
@@ -42,7 +42,7 @@ export function search({ participants, self }, query) {
  * Returns in which of their three lists a webinar's hosts see a participant.
  * @param {Participant} participant
  */
-export const listOf = (participant) => (!listens(participant) ? "stage" : participant.hand ? "hands" : "audience");
+export const listOf = (participant) => (!onlyListens(participant) ? "stage" : participant.hand ? "hands" : "audience");
 
 /**
  * @param {CallState} state

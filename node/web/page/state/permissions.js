@@ -18,7 +18,7 @@ const FLOOR_TIME = 5000;
  * Reports whether a participant is in a webinar's audience, and does not have the floor.
  * @param {Participant} participant
  */
-export const listens = (participant) => inAudience(participant) && !mayPublish(participant, Source.MICROPHONE);
+export const onlyListens = (participant) => inAudience(participant) && !mayPublish(participant, Source.MICROPHONE);
 
 /**
  * The node counts an audience's reactions even while it may not send other data.
@@ -50,7 +50,7 @@ export function followSelf(state, before) {
   if (self.attributes === before.attributes) return; // only their voice or their connection quality has changed
   for (const input of INPUTS) {
     const on = mayPublish(self, SOURCES[input]);
-    emit(state, { type: "device", event: { type: "allowed", input, on, expected: listens(self) } });
+    emit(state, { type: "device", event: { type: "allowed", input, on, expected: onlyListens(self) } });
   }
   if (!before.sid) {
     return emit(state, { type: "device", event: { type: "entered", input: "microphone", participants: count } });

@@ -2,7 +2,7 @@
 // "Hide my own video". It removes the user's camera tile in reconcileStage, and does not change what they publish.
 import { t } from "../i18n.js";
 import { announce, notify, withdraw } from "./notices.js";
-import { listens } from "./permissions.js";
+import { onlyListens } from "./permissions.js";
 
 /** @import { CallState } from "./call.js" */
 
@@ -14,7 +14,7 @@ const TOPIC = "selfView";
  * @param {Readonly<CallState>} state
  */
 export const cameraOnUnseen = ({ preferences, devices, room }) =>
-  preferences.selfViewHidden && devices.inputs.camera.wanted && !listens(room.self);
+  preferences.selfViewHidden && devices.inputs.camera.wanted && !onlyListens(room.self);
 
 /** @param {CallState} state */
 export function toggleSelfView(state) {

@@ -1,22 +1,26 @@
 // @ts-check
-// The tiles on screen: which there are, which is large, and their layout. The directory "layout" has the arithmetic.
+// The tiles on screen. reconcileStage derives them in this order, with the arithmetic in the directory "layout":
+// 1. tiles.js lists a tile for each participant and each shared screen.
+// 2. pins.js, pair.js and stage.js choose the large one, if any.
+// 3. pair.js, pinnedlayout.js or stage.js computes the sizes, and how many tiles fit.
+// 4. seating.js chooses those of the current page.
 import { t } from "../i18n.js";
 import { emit, justEntered } from "./effects.js";
 import { arrangePair, partnerOf } from "./layout/pair.js";
-import { isSharedScreen, picturesOf } from "./layout/pictures.js";
+import { isSharedScreen, tilesOf } from "./layout/tiles.js";
 import { arrangePinned } from "./layout/pinnedlayout.js";
 import { NO_PINS, PIN_LIMIT, followPins, isPinned, pinsBeside, stagedPin, withPinToggled } from "./layout/pins.js";
 import { NO_SEATING, seat } from "./layout/seating.js";
 import { Spotlight, arrange, large } from "./layout/stage.js";
 import { captionOf } from "./names.js";
 import { notify } from "./notices.js";
-import { listens } from "./permissions.js";
+import { onlyListens } from "./permissions.js";
 
 /** @import { CallState } from "./call.js" */
-/** @import { Picture } from "./layout/pictures.js" */
+/** @import { Tile } from "./layout/tiles.js" */
 
 /**
- * @typedef {Picture & {big: boolean, pinned: boolean, received: boolean}} Tile received is false for the user's own,
+ * @typedef {Tile & {big: boolean, pinned: boolean, received: boolean}} ShownTile received is false for the user's own,
  *   and for a camera that they do without
  * @typedef {{width: number, height: number}} Box in px
  *
@@ -28,8 +32,8 @@ import { listens } from "./permissions.js";
  *   ends
  * @property {number} zoom of a shared screen
  * @property {ReadonlyMap<string, "wide" | "upright">} shapes of the videos that have a frame, by the key of their tile
- * @property {Map<string, Picture>} pictures of all pages, by key. reconcileStage derives this and the rest.
- * @property {Tile[]} tiles of the current page
+ * @property {Map<string, Tile>} allTiles of all pages, by key. reconcileStage derives this and the rest.
+ * @property {ShownTile[]} tiles of the current page
  * @property {{side: boolean, tile: Box, big?: Box}} layout
  * @property {boolean} pair the layout is that of a call of two
  * @property {boolean} screenStaged the large tile is a shared screen
@@ -47,7 +51,7 @@ const FLOATING_LIMIT = 4;
 /** @returns {Stage} */
 export const initialStage = () => ({
   pins: NO_PINS, seating: NO_SEATING, spotlight: { who: "", since: 0 }, expand: null, zoom: 1, shapes: new Map(),
-  pictures: new Map(), tiles: [], layout: { side: false, tile: { width: 0, height: 0 } }, pair: false,
+  allTiles: new Map(), tiles: [], layout: { side: false, tile: { width: 0, height: 0 } }, pair: false,
   screenStaged: false, presented: "", expanded: false, floating: [], sizes: new Map(), holdUntil: 0,
 });
 
@@ -59,12 +63,12 @@ export function toggleView(state) {
 
 /**
  * @param {CallState} state
- * @param {string} key of a picture
+ * @param {string} key of a tile
  */
 export function togglePin(state, key) {
-  const { stage } = state, picture = stage.pictures.get(key);
-  if (!picture) return;
-  const pins = withPinToggled(stage.pins, picture), name = captionOf(picture.participant.name, picture);
+  const { stage } = state, tile = stage.allTiles.get(key);
+  if (!tile) return;
+  const pins = withPinToggled(stage.pins, tile), name = captionOf(tile.participant.name, tile);
   stage.pins = pins ?? stage.pins;
   notify(state, t(!pins ? "pinLimit" : isPinned(pins, key) ? "nowPinned" : "nowUnpinned", { name, n: PIN_LIMIT }));
 }
@@ -113,13 +117,13 @@ export function setShape({ stage }, key, { width, height }) {
  */
 export function reconcileStage(state, before) {
   const { stage, room, window, preferences, now } = state;
-  const participants = [...room.participants.values()].filter((participant) => !listens(participant));
-  const pictures = stage.pictures = picturesOf(participants, room.self);
+  const participants = [...room.participants.values()].filter((participant) => !onlyListens(participant));
+  const allTiles = stage.allTiles = tilesOf(participants, room.self);
   // A call of two keeps its layout without the inset, so the hidden tile still counts here.
-  const other = partnerOf([...pictures.values()]);
-  if (preferences.selfViewHidden) pictures.delete(room.self.identity);
-  const all = [...pictures.values()];
-  const pins = stage.pins = followPins(stage.pins, pictures), pinned = stagedPin(pins, pictures);
+  const other = partnerOf([...allTiles.values()]);
+  if (preferences.selfViewHidden) allTiles.delete(room.self.identity);
+  const all = [...allTiles.values()];
+  const pins = stage.pins = followPins(stage.pins, allTiles), pinned = stagedPin(pins, allTiles);
 
   const spotlight = Object.assign(new Spotlight(), stage.spotlight);
   const speaker = spotlight.follow(participants.filter((participant) => participant !== room.self), now);
@@ -127,22 +131,22 @@ export function reconcileStage(state, before) {
   const partner = pinned ? "" : other;
   /** @type {string} */
   const staged = partner || large(all, { pinned, view: preferences.view, speaker });
-  followPresentation(state, before, pictures.get(staged));
+  followPresentation(state, before, allTiles.get(staged));
 
   const beside = pinsBeside(pins, staged), fixed = staged ? [staged, ...beside] : beside;
-  const count = stage.expanded ? fixed.length : pictures.size, { gridWidth: width, gridHeight: height } = window;
+  const count = stage.expanded ? fixed.length : allTiles.size, { gridWidth: width, gridHeight: height } = window;
   const layout = partner ? arrangePair(width, height)
     : staged && beside.length ? arrangePinned(Math.min(count - 1, beside.length + 1), width, height)
     : arrange(count, width, height, Boolean(staged));
   Object.assign(stage, { layout, pair: Boolean(partner) });
   const seats = Math.max(1, layout.seats - beside.length);
-  if (!stage.expanded) stage.seating = seat(stage.seating, pictures, fixed, seats, now);
+  if (!stage.expanded) stage.seating = seat(stage.seating, allTiles, fixed, seats, now);
 
-  const shown = (stage.expanded ? fixed : stage.seating.shown).flatMap((key) => pictures.get(key) ?? []);
-  stage.tiles = shown.map((picture) => {
-    const { key, screen, mine } = picture;
+  const shown = (stage.expanded ? fixed : stage.seating.shown).flatMap((key) => allTiles.get(key) ?? []);
+  stage.tiles = shown.map((tile) => {
+    const { key, screen, mine } = tile;
     const wanted = screen || !preferences.lowBandwidth || pins.interpreters.includes(key);
-    return { ...picture, big: key === staged, pinned: isPinned(pins, key), received: wanted && !mine };
+    return { ...tile, big: key === staged, pinned: isPinned(pins, key), received: wanted && !mine };
   });
   const shapes = [...stage.shapes].filter(([key]) => stage.tiles.some((tile) => tile.key === key));
   if (shapes.length < stage.shapes.size) stage.shapes = new Map(shapes);
@@ -152,7 +156,7 @@ export function reconcileStage(state, before) {
 /**
  * @param {CallState} state
  * @param {Readonly<CallState>} before
- * @param {Picture | undefined} staged
+ * @param {Tile | undefined} staged
  */
 function followPresentation(state, before, staged) {
   const { stage, window } = state;
@@ -169,7 +173,7 @@ function followPresentation(state, before, staged) {
  * @param {Stage} stage
  */
 function floatingKeys({ tiles, floating }) {
-  /** @param {(tile: Tile) => unknown} applies */
+  /** @param {(tile: ShownTile) => unknown} applies */
   const keys = (applies) => tiles.filter((tile) => !tile.mine && applies(tile)).map(({ key }) => key);
   const all = keys(() => true), kept = floating.filter((key) => all.includes(key));
   const entering = keys(({ key, big, screen, participant }) =>

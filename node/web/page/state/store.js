@@ -4,7 +4,7 @@
 /**
  * A transition is a pure function that edits a draft of the state. It may assign the properties of the state and of its
  * parts, such as state.chat.unread. Anything deeper, and every array, Map and Set, is shared with the previous state,
- * so it must be replaced instead of changed. A view can therefore compare those by identity.
+ * so it must be replaced instead of changed. Whatever has not changed keeps its identity, which a memo compares.
  * @template State
  * @template {unknown[]} [Args=[]]
  * @typedef {(state: State, ...args: Args) => unknown} Transition
@@ -20,13 +20,22 @@
  * @returns {State}
  */
 export function next(before, transition, ...args) {
-  const draft = { ...before };
-  for (const name in draft) {
-    const part = draft[name];
-    if (part && Object.getPrototypeOf(part) === Object.prototype) draft[name] = { ...part };
+  const draft = { ...before }, copies = /** @type {Partial<State>} */ ({});
+  for (const name in before) {
+    const part = before[name];
+    if (part && Object.getPrototypeOf(part) === Object.prototype) draft[name] = copies[name] = { ...part };
   }
   transition(draft, ...args);
+  for (const name in copies) {
+    if (draft[name] === copies[name] && sameProperties(draft[name], before[name])) draft[name] = before[name];
+  }
   return draft;
+}
+
+/** @type {(a: any, b: any) => boolean} */
+function sameProperties(a, b) {
+  const names = Object.keys(a);
+  return names.length === Object.keys(b).length && names.every((name) => Object.is(a[name], b[name]));
 }
 
 /** @type {Set<() => void>} */

@@ -6,7 +6,7 @@ import { emit, isDue } from "./effects.js";
 
 /** @import { Size } from "../client/subscriptions.js" */
 /** @import { CallState } from "./call.js" */
-/** @import { Tile } from "./stage.js" */
+/** @import { ShownTile } from "./stage.js" */
 
 /**
  * The node sends the next larger layer, which can have four times the pixels. On a full page, small tiles therefore
@@ -54,7 +54,7 @@ const equal = (a, b) => a.width === b?.width && a.height === b.height && a.fps =
 
 /**
  * @param {Readonly<CallState>} state
- * @param {Tile} tile
+ * @param {ShownTile} tile
  * @returns {Size} with a width of 0 while the user cannot see it
  */
 function sizeOf({ stage, window, panel }, { key, screen, big, pinned, participant }) {

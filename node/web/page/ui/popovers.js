@@ -1,5 +1,6 @@
 // @ts-check
 // Popovers. The browser knows whether one is open, so the state does not.
+import { focus } from "./render.js";
 
 /**
  * Closes a popover. Browsers without the Popover API always show it.
@@ -21,4 +22,15 @@ export function dismissPopovers() {
     const invoked = target.closest("button")?.popoverTargetElement; // its click closes the popover
     for (const popover of openPopovers()) if (popover !== invoked && !popover.contains(target)) fold(popover);
   });
+}
+
+/**
+ * The handler of a popover's beforetoggle. The browser only returns the focus to the element that had it, and a resize
+ * can have replaced the popover's button.
+ * @param {ToggleEvent & {currentTarget: HTMLElement}} event
+ */
+export function returnFocus({ currentTarget: popover, newState }) {
+  if (newState !== "closed" || !popover.matches(":focus-within")) return;
+  const buttons = [...document.querySelectorAll(`[popovertarget="${popover.id}"][id]`)];
+  if (buttons.length === 1) focus(buttons[0].id, "more");
 }

@@ -4,8 +4,7 @@ import { t } from "../../../../web/page/i18n.js";
 import { languageMenu } from "../../../../web/page/state/spokenlanguage.js";
 import { confirmed } from "../../../../web/page/ui/dialogs.js";
 import { h, memo } from "../../../../web/page/ui/elements.js";
-import { fold } from "../../../../web/page/ui/popovers.js";
-import { focus } from "../../../../web/page/ui/render.js";
+import { fold, returnFocus } from "../../../../web/page/ui/popovers.js";
 import {
   actionButton, box, button, choice, feedbackArea, field, heading, hint, select, toolButton,
 } from "../../../../web/page/ui/widgets.js";
@@ -66,14 +65,6 @@ export function hostPanel(moderation) {
  */
 function foldBehindFocus({ currentTarget: panel, relatedTarget: next }) {
   if (next instanceof Element && !next.closest("#host, #host-toggle")) setTimeout(() => fold(panel));
-}
-
-/**
- * The browser only returns the focus to the element that had it, and a resize can have replaced the panel's button.
- * @param {ToggleEvent & {currentTarget: HTMLElement}} event
- */
-function returnFocus({ currentTarget: panel, newState }) {
-  if (newState === "closed" && panel.matches(":focus-within")) focus("host-toggle", "more");
 }
 
 /**

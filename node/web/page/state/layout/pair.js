@@ -6,12 +6,12 @@ import { RATIO } from "./stage.js";
 const INSET_SHARE = 0.18, MIN_INSET = 128, MAX_INSET = 260;
 
 /**
- * @param {import("./pictures.js").Picture[]} pictures
+ * @param {import("./tiles.js").Tile[]} tiles
  * @returns {string} the key of the other participant's tile, or "" unless there are just two, without a shared screen
  */
-export function partnerOf(pictures) {
-  const others = pictures.filter(({ mine }) => !mine);
-  return pictures.length === 2 && others.length === 1 && !pictures.some(({ screen }) => screen) ? others[0].key : "";
+export function partnerOf(tiles) {
+  const others = tiles.filter(({ mine }) => !mine);
+  return tiles.length === 2 && others.length === 1 && !tiles.some(({ screen }) => screen) ? others[0].key : "";
 }
 
 /**

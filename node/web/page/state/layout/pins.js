@@ -2,7 +2,7 @@
 // Decides which tiles stay on screen: the user's own pins, and the sign-language interpreters, who are pinned until the
 // user unpins them.
 
-/** @import { Picture } from "./pictures.js" */
+/** @import { Tile } from "./tiles.js" */
 
 /**
  * @typedef {object} Pins keys of tiles
@@ -19,18 +19,18 @@ export const NO_PINS = { chosen: [], interpreters: [], dismissed: [] };
 
 /**
  * Interpreters take turns, and the one who rests turns the camera off.
- * @param {Picture} picture
+ * @param {Tile} tile
  */
 const interprets = ({ sid, screen, mine, participant }) => participant.interpreter && sid !== "" && !screen && !mine;
 
 /**
  * @param {Pins} pins
- * @param {Map<string, Picture>} pictures by key
+ * @param {Map<string, Tile>} tiles by key
  * @returns {Pins}
  */
-export const followPins = ({ chosen, dismissed }, pictures) => ({
-  chosen: chosen.filter((key) => pictures.has(key)), dismissed,
-  interpreters: [...pictures.values()].filter(interprets).map(({ key }) => key)
+export const followPins = ({ chosen, dismissed }, tiles) => ({
+  chosen: chosen.filter((key) => tiles.has(key)), dismissed,
+  interpreters: [...tiles.values()].filter(interprets).map(({ key }) => key)
     .filter((key) => !dismissed.includes(key)),
 });
 
@@ -42,28 +42,28 @@ export const isPinned = ({ chosen, interpreters }, key) => chosen.includes(key) 
 
 /**
  * @param {Pins} pins
- * @param {Picture} picture
+ * @param {Tile} tile
  * @returns {Pins | null} null if too many are pinned
  */
-export function withPinToggled(pins, picture) {
-  const { chosen, interpreters, dismissed } = pins, { key } = picture;
+export function withPinToggled(pins, tile) {
+  const { chosen, interpreters, dismissed } = pins, { key } = tile;
   const without = (/** @type {string[]} */ keys) => keys.filter((other) => other !== key);
   if (isPinned(pins, key)) {
     const dismissedNow = interpreters.includes(key) ? [...dismissed, key] : dismissed;
     return { chosen: without(chosen), interpreters: without(interpreters), dismissed: dismissedNow };
   }
-  if (interprets(picture)) return { chosen, interpreters: [...interpreters, key], dismissed: without(dismissed) };
+  if (interprets(tile)) return { chosen, interpreters: [...interpreters, key], dismissed: without(dismissed) };
   return chosen.length < PIN_LIMIT ? { ...pins, chosen: [...chosen, key] } : null;
 }
 
 /**
  * Returns the key of the pinned tile to show large, or "". A shared screen keeps the stage from the cameras.
  * @param {Pins} pins
- * @param {Map<string, Picture>} pictures
+ * @param {Map<string, Tile>} tiles
  */
-export function stagedPin({ chosen }, pictures) {
-  const presenting = [...pictures.values()].some(({ screen }) => screen);
-  return (presenting ? chosen.findLast((key) => pictures.get(key)?.screen) : chosen[0]) ?? "";
+export function stagedPin({ chosen }, tiles) {
+  const presenting = [...tiles.values()].some(({ screen }) => screen);
+  return (presenting ? chosen.findLast((key) => tiles.get(key)?.screen) : chosen[0]) ?? "";
 }
 
 /**

@@ -2,7 +2,7 @@
 // Decides which tiles are on which page of the grid.
 import { microphoneOff } from "../../client/participant.js";
 
-/** @import { Picture } from "./pictures.js" */
+/** @import { Tile } from "./tiles.js" */
 
 /**
  * @typedef {object} Seating
@@ -24,24 +24,24 @@ export const NO_SEATING = { page: 0, pages: 1, shown: [], order: [], spokeAt: ne
 
 /**
  * @param {Seating} before
- * @param {Map<string, Picture>} pictures by key
+ * @param {Map<string, Tile>} tiles by key
  * @param {string[]} fixed the keys of the large and the pinned tiles, which are on every page and need no seat
  * @param {number} seats tiles per page
  * @param {number} now in ms
  * @returns {Seating}
  */
-export function seat(before, pictures, fixed, seats, now) {
+export function seat(before, tiles, fixed, seats, now) {
   const spokeAt = new Map([...before.spokeAt].filter(([, at]) => now - at < SPEAKER_TIMEOUT));
-  for (const { key, participant, screen } of pictures.values()) {
+  for (const { key, participant, screen } of tiles.values()) {
     if (participant.speaking && !screen) spokeAt.set(key, now);
   }
-  const order = [...new Set([...before.order.filter((key) => pictures.has(key)), ...pictures.keys()])];
+  const order = [...new Set([...before.order.filter((key) => tiles.has(key)), ...tiles.keys()])];
   const seated = () => order.filter((key) => !fixed.includes(key));
   const pages = Math.max(1, Math.ceil(seated().length / seats)), page = Math.min(before.page, pages - 1);
   // On a later page, a promotion would remove the very participant who starts to speak.
   if (page === 0 && pages > 1) {
     const claims = seated()
-      .map((key) => ({ key, claim: claimOf(/** @type {Picture} */ (pictures.get(key)), spokeAt) }));
+      .map((key) => ({ key, claim: claimOf(/** @type {Tile} */ (tiles.get(key)), spokeAt) }));
     promote(order, claims, seats);
   }
   return { page, pages, order, spokeAt, shown: [...fixed, ...seated().slice(page * seats, (page + 1) * seats)] };
@@ -67,7 +67,7 @@ function promote(order, claims, seats) {
 }
 
 /**
- * @param {Picture} picture
+ * @param {Tile} tile
  * @param {Seating["spokeAt"]} spokeAt
  */
 function claimOf({ key, sid, screen, mine, participant }, spokeAt) {

@@ -4,7 +4,7 @@ import { inAudience } from "../../client/participant.js";
 import { number, t } from "../../i18n.js";
 import { handQueue } from "../../state/hands.js";
 import { placeOf } from "../../state/names.js";
-import { listens } from "../../state/permissions.js";
+import { onlyListens } from "../../state/permissions.js";
 import { privacyNotices } from "../../state/privacy.js";
 import { cameraOnUnseen } from "../../state/selfview.js";
 import { turnPage } from "../../state/stage.js";
@@ -94,8 +94,8 @@ export function indicatorsOf(state) {
 /** @param {CallState["room"]} room */
 function describeWebinar({ self, participants, count }) {
   if (!self.webinar) return { sentence: "" };
-  const n = Math.max(count - [...participants.values()].filter((participant) => !listens(participant)).length, 0);
-  const part = t(listens(self) ? "webinarListening" : "webinarSpeaking");
+  const n = Math.max(count - [...participants.values()].filter((participant) => !onlyListens(participant)).length, 0);
+  const part = t(onlyListens(self) ? "webinarListening" : "webinarSpeaking");
   return { sentence: `${part} ${t("audienceOf", { n })}`, label: t("webinar"), count: number(n, 0) };
 }
 

@@ -4,8 +4,8 @@ import { platform } from "../../browser/platform.js";
 import { t } from "../../i18n.js";
 import { prefer } from "../../state/preferences.js";
 import { deviceSelect, filterCheckbox, speakerTest, video } from "../devices.js";
-import { h } from "../elements.js";
-import { fold } from "../popovers.js";
+import { h, memo } from "../elements.js";
+import { fold, returnFocus } from "../popovers.js";
 import { box, checkbox, hint, iconButton } from "../widgets.js";
 
 /** @import { Call } from "../../call.js" */
@@ -21,7 +21,9 @@ const ARROW_STEPS = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 };
  * @param {Child[]} content
  */
 export const menu = (id, label, props, ...content) =>
-  h("div", { id, class: "menu", popover: "auto", role: "dialog", "aria-label": label, ...props }, content);
+  h("div", {
+    id, class: "menu", popover: "auto", role: "dialog", "aria-label": label, onbeforetoggle: returnFocus, ...props,
+  }, content);
 
 /**
  * @param {string} id of a menu
@@ -63,17 +65,17 @@ export function deviceMenus(call) {
   const { controller, state: { devices, cameraMenuOpen } } = call, { wanted, filtered } = devices.inputs.camera;
   const preview = cameraMenuOpen ? devices.tracks.camera : null;
   return [
-    deviceMenu(call, "microphone",
+    memo("microphone-menu", [devices], () => deviceMenu(call, "microphone",
       deviceSelect("microphone-now", "microphone", devices, controller),
       filterCheckbox("denoise", "microphone", devices, controller),
       deviceSelect("speaker-now", "speaker", devices, controller),
-      speakerTest("devices-chime", controller)),
-    deviceMenu(call, "camera",
+      speakerTest("devices-chime", controller))),
+    memo("camera-menu", [devices, preview], () => deviceMenu(call, "camera",
       box("look",
         video(preview, { id: "camera-preview", "aria-label": t("previewPicture"), hidden: !preview }),
         h("p", { id: "camera-preview-off" }, !preview && (!wanted ? t("previewOff") : filtered && t("blurLoading")))),
       filterCheckbox("blur", "camera", devices, controller),
-      deviceSelect("camera-now", "camera", devices, controller)),
+      deviceSelect("camera-now", "camera", devices, controller))),
   ];
 }
 
@@ -86,9 +88,11 @@ function deviceMenu(call, input, ...content) {
   const id = `${input}-menu`, title = t(`${input}Options`);
   return menu(id, title, {
     class: "menu device-menu", tabindex: -1,
-    onbeforetoggle({ target }) { // Firefox 125 has no anchor positioning
+    onbeforetoggle(event) {
+      returnFocus(event);
+      // Firefox 125 has no anchor positioning.
       const anchor = document.querySelector(`.tools #${input}`) ?? document.querySelector("#more");
-      target.style.setProperty("--anchor", `${anchor?.getBoundingClientRect().left}px`);
+      event.target.style.setProperty("--anchor", `${anchor?.getBoundingClientRect().left}px`);
     },
     ontoggle({ newState, target }) {
       if (input === "camera") call.update((state) => { state.cameraMenuOpen = newState === "open"; });
@@ -109,7 +113,7 @@ export function settingsDialog(call) {
   const option = (id, name, label, props) => checkbox(label, {
     id, checked: preferences[name], onchange: ({ target }) => call.update(prefer, { [name]: target.checked }), ...props,
   });
-  return h("dialog", { id: "devices", "aria-labelledby": "devices-title" },
+  return memo("devices", [preferences], () => h("dialog", { id: "devices", "aria-labelledby": "devices-title" },
     box("title-bar",
       h("h2", { id: "devices-title" }, t("openDevices")),
       iconButton("close", t("close"),
@@ -118,5 +122,5 @@ export function settingsDialog(call) {
     option("muted-hint", "mutedHint", t("mutedHintOption")),
     hint(t("shortcutsAlways", { key: platform.apple ? "⌘" : "Ctrl" }), { id: "shortcuts-always" }),
     option("shortcuts", "singleKeys", t("shortcuts"), { "aria-describedby": "shortcuts-hint" }),
-    hint(t("shortcutsHint"), { id: "shortcuts-hint" }));
+    hint(t("shortcutsHint"), { id: "shortcuts-hint" })));
 }

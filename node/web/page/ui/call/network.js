@@ -56,7 +56,7 @@ const connectionFacts = ({ self, quality, signalRtt, connection: { rtt, protocol
 
 /**
  * @param {Readonly<CallState>} state
- * @param {import("../../state/stage.js").Tile} tile
+ * @param {import("../../state/stage.js").ShownTile} tile
  */
 function videoCard({ room, links }, { sid, screen, participant }) {
   const { self } = room, got = room.reception.get(sid), paused = room.paused.has(sid);

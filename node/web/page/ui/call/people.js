@@ -5,7 +5,7 @@ import { number, t } from "../../i18n.js";
 import { isPinned } from "../../state/layout/pins.js";
 import { captionOf, marksOf } from "../../state/names.js";
 import { listOf, setQuery, toggleActions } from "../../state/people.js";
-import { listens } from "../../state/permissions.js";
+import { onlyListens } from "../../state/permissions.js";
 import { hasRoomMicrophone } from "../../state/roommicrophone.js";
 import { togglePin } from "../../state/stage.js";
 import { avatar } from "../avatar.js";
@@ -61,7 +61,7 @@ function list(call, name) {
   const members = found.filter((participant) => (split ? listOf(participant) : "stage") === name);
   const id = `people-${name}`;
   return [
-    h("h3", { id: `${id}-title`, hidden: !split }, t(`list_${name}`, { n: number(members.length, 0) })),
+    split && h("h3", { id: `${id}-title` }, t(`list_${name}`, { n: number(members.length, 0) })),
     h("ul", { id, role: "list", hidden: !members.length, "aria-labelledby": split ? `${id}-title` : "people-title" },
       members.map((participant) => {
         const actions = actionsFor(call, participant), expanded = call.state.people.expanded === participant.identity;
@@ -79,7 +79,7 @@ function list(call, name) {
 function actionsFor(call, participant) {
   const { identity } = participant, pinned = isPinned(call.state.stage.pins, identity);
   const pin = { label: t(pinned ? "unpinShort" : "pinShort"), run: () => call.update(togglePin, identity) };
-  return [...call.state.stage.pictures.has(identity) ? [pin] : [], ...call.feature?.actions?.(participant) ?? []];
+  return [...call.state.stage.allTiles.has(identity) ? [pin] : [], ...call.feature?.actions?.(participant) ?? []];
 }
 
 /**
@@ -90,7 +90,8 @@ function actionsFor(call, participant) {
  */
 function row(call, participant, actions, expanded) {
   const { identity, sid, name, shortName, hand, speaking } = participant, toggleID = `actions-${sid}`;
-  const muted = microphoneOff(participant) && !listens(participant), mine = identity === call.state.room.self.identity;
+  const muted = microphoneOff(participant) && !onlyListens(participant);
+  const mine = identity === call.state.room.self.identity;
   const marks = [marksOf(participant), hasRoomMicrophone(participant) && t("markRoomMicrophone")].filter(Boolean);
   const facts = [hand && t("handRaised"), muted && t("micOff")].filter(Boolean).map((fact) => `, ${fact}`);
   const others = actions.filter(({ direct }) => !direct);

@@ -33,12 +33,11 @@ export function presentationButtons(call) {
 /**
  * Returns the props of the element that scrolls a tile's video.
  * @param {Call} call
- * @param {string} key of the tile
+ * @param {number} zoom 0 for a tile that cannot be zoomed
  * @returns {import("../elements.js").Props}
  */
-export function viewportProps(call, key) {
-  const { presented, zoom } = call.state.stage;
-  if (key !== presented) return { class: "viewport", sync: (viewport) => applyZoom(viewport, 1) };
+export function viewportProps(call, zoom) {
+  if (!zoom) return { class: "viewport", sync: (viewport) => applyZoom(viewport, 1) };
   return {
     class: ["viewport", zoom > 1 && "zoomed"], sync: (viewport) => applyZoom(viewport, zoom),
     ...zoom > 1 && { tabindex: 0, role: "group", "aria-label": t("zoomedScreen") }, // the arrow keys scroll it

@@ -9,7 +9,7 @@ import { header } from "./header.js";
 import { deviceMenus, settingsDialog } from "./menus.js";
 import { networkPanel } from "./network.js";
 import { peoplePanel } from "./people.js";
-import { stage } from "./stage.js";
+import { stage } from "./grid.js";
 import { transcriptPanel } from "./subtitles.js";
 import { toolbar } from "./toolbar.js";
 

@@ -8,13 +8,13 @@ import { REACTIONS } from "../../state/reactions.js";
 import { setShape, togglePin } from "../../state/stage.js";
 import { avatar } from "../avatar.js";
 import { video } from "../devices.js";
-import { h } from "../elements.js";
+import { h, memo } from "../elements.js";
 import { icon, iconButton } from "../widgets.js";
 import { viewportProps } from "./presentation.js";
 
 /** @import { Call } from "../../call.js" */
 /** @import { CallState } from "../../state/call.js" */
-/** @import { Tile } from "../../state/stage.js" */
+/** @import { ShownTile } from "../../state/stage.js" */
 
 /** The reactions that float over a tile at a time. */
 const REACTION_LIMIT = 6;
@@ -28,7 +28,7 @@ export const qualityBars = (quality, id) =>
 
 /**
  * @param {Readonly<CallState>} state
- * @param {Tile} tile
+ * @param {ShownTile} tile
  */
 export function trackOfTile({ devices, room }, { sid, screen, mine, received }) {
   if (mine) return devices.tracks[screen ? "screen" : "camera"];
@@ -39,7 +39,7 @@ export function trackOfTile({ devices, room }, { sid, screen, mine, received }) 
  * Returns the connection quality that the node reports for a participant. Without a report, it is judged from the
  * received track. A shared screen can freeze without a problem.
  * @param {CallState["room"]} room
- * @param {Tile} tile
+ * @param {ShownTile} tile
  * @returns {string}
  */
 function qualityOf(room, { participant, sid, screen, mine }) {
@@ -50,16 +50,40 @@ function qualityOf(room, { participant, sid, screen, mine }) {
 }
 
 /**
+ * Returns all that a tile shows, as values that stay identical while it looks the same.
+ * @param {Readonly<CallState>} state
+ * @param {ShownTile} tile
+ * @param {number} place among the raised hands, or 0
+ */
+function lookOf(state, tile, place) {
+  const { room, stage, reactions } = state, { key, sid, screen, mine, big, pinned, participant } = tile;
+  const track = trackOfTile(state, tile), reacting = reactions.recent.some(({ from }) => from === key);
+  return {
+    key, screen, mine, big, pinned, participant, track, shape: track && stage.shapes.get(key),
+    quality: qualityOf(room, tile), paused: room.paused.has(sid), raised: !screen && place > 0,
+    turn: inAudience(room.self) ? 0 : place, reactions: reacting ? reactions.recent : null,
+    zoom: key === stage.presented ? stage.zoom : 0,
+  };
+}
+
+/**
  * @param {Call} call
- * @param {Tile} tile
+ * @param {ShownTile} tile
  * @param {number} place among the raised hands, or 0
  */
 export function tileView(call, tile, place) {
-  const { room, stage, reactions } = call.state, { key, sid, screen, mine, big, pinned, participant } = tile;
-  const track = trackOfTile(call.state, tile), shape = track && stage.shapes.get(key), quality = qualityOf(room, tile);
+  const look = lookOf(call.state, tile, place);
+  return memo(tile.key, Object.values(look), () => tileElement(call, look));
+}
+
+/**
+ * @param {Call} call only for the handlers, because this is a memo
+ * @param {ReturnType<typeof lookOf>} look
+ */
+function tileElement(call, look) {
+  const { key, screen, mine, big, pinned, participant, track, shape, quality, paused, raised, turn, reactions } = look;
   const muted = !screen && microphoneOff(participant), speaking = !screen && participant.speaking;
-  const raised = !screen && place > 0, turn = inAudience(room.self) ? 0 : place;
-  const name = captionOf(participant.shortName, tile), pin = () => call.update(togglePin, key);
+  const name = captionOf(participant.shortName, look), pin = () => call.update(togglePin, key);
   const facts = [
     muted && t("micOff"), speaking && t("speaking"), quality === "poor" && t("weak"), quality === "fair" && t("fair"),
     raised && t(turn ? "handUp" : "handRaised", { n: turn }), pinned && t("pinned"),
@@ -70,20 +94,20 @@ export function tileView(call, tile, place) {
    */
   const measure = ({ target }) => call.update(setShape, key, { width: target.videoWidth, height: target.videoHeight });
   return h("li", {
-    key, ondblclick: ({ target }) => target.closest("button") || pin(),
+    ondblclick: ({ target }) => target.closest("button") || pin(),
     class: [
       screen && "screen", big && "big", mine && "own", mine && !screen && "mirror", !shape && "blank",
       shape === "upright" && "upright", speaking && "speaking", quality === "poor" && "weak", muted && "muted",
       pinned && "pinned",
     ],
   },
-  h("div", viewportProps(call, key),
+  h("div", viewportProps(call, look.zoom),
     video(track, { onloadedmetadata: measure, onresize: measure, onemptied: measure })),
   avatar("p", "face", participant.shortName),
-  h("p", { class: "paused" }, room.paused.has(sid) && t("paused")),
+  h("p", { class: "paused" }, paused && t("paused")),
   h("p", { class: "hand", "aria-hidden": true, hidden: !raised }, icon("hand"), h("span", {}, turn > 0 && turn)),
   h("p", { class: "float", "aria-hidden": true },
-    reactions.recent.filter(({ from }) => from === key).slice(-REACTION_LIMIT)
+    reactions?.filter(({ from }) => from === key).slice(-REACTION_LIMIT)
       .map(({ id, name: reaction }) => h("span", { key: id }, REACTIONS[reaction].emoji))),
   h("p", { class: "caption" },
     icon("mic-off", { class: "mic" }), " ",

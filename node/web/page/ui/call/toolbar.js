@@ -4,7 +4,7 @@ import { mayPublish, maySetAttributes } from "../../client/participant.js";
 import { SOURCES } from "../../client/publications.js";
 import { t } from "../../i18n.js";
 import { toggleHand } from "../../state/hands.js";
-import { listens, mayReact } from "../../state/permissions.js";
+import { onlyListens, mayReact } from "../../state/permissions.js";
 import { saveBandwidth } from "../../state/problems.js";
 import { REACTIONS } from "../../state/reactions.js";
 import { toggleInput } from "../../state/room.js";
@@ -85,7 +85,7 @@ function withTooltip(control) {
  * @param {CallParts} parts
  */
 function movableControls(call, parts) {
-  const { self } = call.state.room, { raiseHand } = call.extension, audience = listens(self);
+  const { self } = call.state.room, { raiseHand } = call.extension, audience = onlyListens(self);
   return [
     inputButton(call, "microphone", { hidden: audience }),
     optionsButton("microphone", "sound", false), // the audience keeps it, for its speaker
@@ -115,7 +115,7 @@ function moreButtons(call, parts) {
       id: "view", onclick: () => call.update(toggleView),
     }),
     toolButton(selfViewHidden ? "eye" : "eye-off", t(selfViewHidden ? "selfViewShow" : "selfViewHide"), {
-      id: "self-view", hidden: listens(call.state.room.self), onclick: () => call.update(toggleSelfView),
+      id: "self-view", hidden: onlyListens(call.state.room.self), onclick: () => call.update(toggleSelfView),
     }),
     toolButton("network", t(lowBandwidth ? "lowBandwidthStop" : "lowBandwidthStart"), {
       id: "low-bandwidth", onclick: () => call.update(saveBandwidth, !lowBandwidth),

@@ -1,12 +1,12 @@
 // @ts-check
-// What there is to show: one picture for each participant, with or without a camera, and one for each shared screen.
+// What there is to show: one tile for each participant, with or without a camera, and one for each shared screen.
 import { Source, TrackType } from "../../client/messages.js";
 import { trackOf } from "../../client/participant.js";
 
 /** @import { Participant } from "../../client/participant.js" */
 
 /**
- * @typedef {object} Picture the content of a tile
+ * @typedef {object} Tile
  * @property {string} key the identity, followed for a screen by its track
  * @property {string} sid the video track, or "" if the camera is off
  * @property {boolean} screen
@@ -18,20 +18,20 @@ import { trackOf } from "../../client/participant.js";
 /**
  * @param {Participant[]} participants
  * @param {Participant} self
- * @returns {Map<string, Picture>} by key
+ * @returns {Map<string, Tile>} by key
  */
-export function picturesOf(participants, self) {
-  const pictures = new Map();
+export function tilesOf(participants, self) {
+  const tiles = new Map();
   for (const participant of participants) {
     const { identity, tracks } = participant, mine = participant === self;
     for (const { sid, version } of tracks.filter(isSharedScreen)) {
       const key = `${identity}/${sid}`;
-      pictures.set(key, { key, sid, screen: true, mine, since: version?.unixMicro ?? 0, participant });
+      tiles.set(key, { key, sid, screen: true, mine, since: version?.unixMicro ?? 0, participant });
     }
     const camera = trackOf(participant, Source.CAMERA), sid = camera && !camera.muted ? camera.sid : "";
-    pictures.set(identity, { key: identity, sid, screen: false, mine, since: 0, participant });
+    tiles.set(identity, { key: identity, sid, screen: false, mine, since: 0, participant });
   }
-  return pictures;
+  return tiles;
 }
 
 /** @param {Participant["tracks"][number]} track */
