@@ -30,7 +30,12 @@ export const number = (n, digits) => n.toLocaleString(language, { minimumFractio
 export const millis = (n) => (Number.isFinite(n) ? t("ms", { n: number(n, n < 10 ? 1 : 0) }) : "");
 
 // clock formats a time of day, in the browser's variant of the language.
-export const clock = (date) => date.toLocaleTimeString(navigator.languages.find((tag) => tag.startsWith(language)) ?? language, { timeStyle: "short" });
+export function clock(date) {
+  const locale = navigator.languages.find((tag) => tag.startsWith(language)) ?? language;
+  return (clocks[locale] ??= new Intl.DateTimeFormat(locale, { timeStyle: "short" })).format(date);
+}
+
+const clocks = {}; // by locale; creating one takes far longer than using it
 
 // failure returns the text for an error. Messages of the server and the browser are in English, and go to the console.
 export function failure(err) {

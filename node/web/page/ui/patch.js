@@ -11,6 +11,7 @@
  * @property {any} node
  * @property {Props} props
  * @property {Drawn[]} children
+ * @property {string} [text]
  * @property {unknown[]} [inputs] of a memo
  * @property {AbortController} [connection]
  *
@@ -109,21 +110,22 @@ function disconnect(drawn) {
  */
 function patch(parent, previous, key, item, pass) {
   if (typeof item === "string") {
-    const text = pass.escape?.(item) ?? item;
-    const drawn = previous?.tag === "" ? previous
-      : { key, tag: "", node: parent.ownerDocument.createTextNode(text), props: {}, children: [] };
-    if (drawn.node.data !== text) drawn.node.data = text;
-    return drawn;
+    if (previous?.text === item) return previous;
+    const data = pass.escape?.(item) ?? item;
+    if (previous?.tag !== "") {
+      return { key, tag: "", text: item, node: parent.ownerDocument.createTextNode(data), props: {}, children: [] };
+    }
+    previous.node.data = data;
+    previous.text = item;
+    return previous;
   }
   const inputs = "inputs" in item ? item.inputs : undefined, known = previous?.inputs;
   if (previous && inputs && inputs.length === known?.length && inputs.every((v, i) => Object.is(v, known[i]))) {
     return previous;
   }
   const { tag, props, children } = "view" in item ? item.view() : item;
-  const namespace = tag === "svg" ? SVG : parent.namespaceURI;
   /** @type {Drawn} */
-  const drawn = previous?.tag === tag ? previous
-    : { key, tag, node: parent.ownerDocument.createElementNS(namespace, tag), props: {}, children: [] };
+  const drawn = previous?.tag === tag ? previous : { key, tag, node: create(parent, tag), props: {}, children: [] };
   const { node } = drawn, created = drawn !== previous;
   patchAttributes(drawn, props, pass);
   drawn.inputs = inputs;
@@ -143,6 +145,12 @@ function patch(parent, previous, key, item, pass) {
 }
 
 /**
+ * @param {Element} parent
+ * @param {string} tag
+ */
+const create = (parent, tag) => parent.ownerDocument.createElementNS(tag === "svg" ? SVG : parent.namespaceURI, tag);
+
+/**
  * @param {Drawn} drawn
  * @param {Props} props
  * @param {Pass} pass
@@ -153,9 +161,9 @@ function patchAttributes(drawn, props, { handle }) {
   /** @param {string} name */
   const patchOne = (name) => {
     if (props[name] === before[name] || NOT_ATTRIBUTES.has(name)) return;
-    if (name.startsWith("on")) listen(drawn, name.slice(2), handle);
-    else if (name === "style") patchStyle(node, before.style ?? {}, props.style ?? {});
-    else setAttribute(node, name, spell(name, before[name]), spell(name, props[name]));
+    if (name === "style") patchStyle(node, before.style ?? {}, props.style ?? {});
+    else if (!name.startsWith("on")) setAttribute(node, name, spell(name, before[name]), spell(name, props[name]));
+    else if (!before[name]) listen(drawn, name.slice(2), handle);
   };
   for (const name in props) patchOne(name);
   for (const name in before) if (!(name in props)) patchOne(name);

@@ -10,7 +10,7 @@ import { REACTIONS } from "../../state/reactions.js";
 import { toggleInput } from "../../state/room.js";
 import { toggleSelfView } from "../../state/selfview.js";
 import { toggleView } from "../../state/stage.js";
-import { h } from "../elements.js";
+import { h, memo } from "../elements.js";
 import { toolButton } from "../widgets.js";
 import { chatToggle } from "./chat.js";
 import { canFloat } from "./floating.js";
@@ -62,12 +62,16 @@ export function toolbar(call, parts) {
       toolButton("more", t("more"), { id: "more", popovertarget: "more-menu" }),
       toolButton("leave", t("leave"), { id: "leave", class: "danger", onclick: () => call.requestLeave() }),
     ].map(withTooltip)),
-    buttonMenu("react-menu", t("react"), Object.entries(REACTIONS).map(([name, { emoji, text }]) => h("button", {
-      type: "button", "aria-label": t(text), title: t(text), "data-reaction": name, onclick: () => call.react(name),
-    }, emoji))),
+    memo("react-menu", [], () => reactionMenu(call)),
     buttonMenu("more-menu", t("more"), moved, moreButtons(call, parts)),
   ];
 }
+
+/** @param {Call} call */
+const reactionMenu = (call) =>
+  buttonMenu("react-menu", t("react"), Object.entries(REACTIONS).map(([name, { emoji, text }]) => h("button", {
+    type: "button", "aria-label": t(text), title: t(text), "data-reaction": name, onclick: () => call.react(name),
+  }, emoji)));
 
 /**
  * A narrow window shows only the icons.
