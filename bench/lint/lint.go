@@ -63,8 +63,8 @@ func Root() (string, error) {
 // Tree reads all source files below root, except test data, CI scripts, bundles and those that git ignores.
 func Tree(root string) ([]Source, error) {
 	return read(root, func(path string) bool {
-		return sourceExtensions[filepath.Ext(path)] && !strings.HasPrefix(path, ".") && !strings.Contains(path, "/testdata/") &&
-			!strings.HasPrefix(path, "node/web/assets/bundles/")
+		return sourceExtensions[filepath.Ext(path)] && !strings.HasPrefix(path, ".") &&
+			!strings.Contains(path, "/testdata/") && !strings.HasPrefix(path, "node/web/assets/bundles/")
 	})
 }
 

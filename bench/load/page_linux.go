@@ -12,13 +12,14 @@ import (
 	"maille/proto/pagev130"
 )
 
-// This file has what a participant does differently with Plan.BuiltInPage. It follows node/web/page/client/subscriptions.js.
+// This file has what a participant does differently with Plan.BuiltInPage. It follows client/subscriptions.js
+// and state/videosizes.js in node/web/page.
 
 const (
 	// mutedLimit is the number of microphones up to which all are subscribed. Beyond it, the page requests shared audio
 	// or, from a server without it, keeps this many muted ones.
 	mutedLimit = 16
-	// listenerFrameRate is requested for muted participants when the tiles fill several pages, as in grid.js.
+	// listenerFrameRate is requested for muted participants when the tiles fill several pages.
 	listenerFrameRate = 15
 	// urgentPriority makes the node negotiate without waiting for more changes.
 	urgentPriority = 1

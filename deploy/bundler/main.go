@@ -16,7 +16,7 @@ const outputDir = "node/web/assets/bundles"
 
 func main() {
 	root := flag.String("root", "../..", "the repository root")
-	listen := flag.String("listen", "", "serve the pages from their sources at this address, instead of writing bundles")
+	listen := flag.String("listen", "", "serve the pages from their sources at this address, and write no bundles")
 	node := flag.String("node", "http://127.0.0.1:7880", "with -listen, the URL to which other requests are forwarded")
 	flag.Parse()
 	err := os.Chdir(*root)

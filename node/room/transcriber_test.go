@@ -33,7 +33,10 @@ func TestRoomMicrophoneMarkReachesTranscriber(t *testing.T) {
 		{map[string]string{livekit.RoomMicrophoneAttribute: "yes"}, false, ""},
 		{map[string]string{livekit.RoomMicrophoneAttribute: "true", "maille.role": "host"}, false, ""},
 		{map[string]string{livekit.SpokenLanguageAttribute: "true"}, false, ""},
-		{map[string]string{livekit.RoomMicrophoneAttribute: "true", livekit.SpokenLanguageAttribute: "fr"}, true, "true"},
+		{
+			map[string]string{livekit.RoomMicrophoneAttribute: "true", livekit.SpokenLanguageAttribute: "fr"},
+			true, "true",
+		},
 		{map[string]string{livekit.RoomMicrophoneAttribute: ""}, true, ""},
 	} {
 		u := &livekit.UpdateParticipantMetadata{Attributes: c.attributes, RequestId: uint32(i + 1)}

@@ -108,7 +108,8 @@ func TestBrowsersKeepBundlesButNotThePage(t *testing.T) {
 			t.Errorf("the page has %q, so a browser would miss an upgrade", got)
 		}
 		var names []string
-		for _, match := range regexp.MustCompile(`(?:src|href)="([^#"]+)"`).FindAllStringSubmatch(page.Body.String(), -1) {
+		references := regexp.MustCompile(`(?:src|href)="([^#"]+)"`)
+		for _, match := range references.FindAllStringSubmatch(page.Body.String(), -1) {
 			w := get(t, Options{}, "GET", match[1])
 			if got := w.Header().Get("Cache-Control"); w.Code != 200 || got != "max-age=31536000, immutable" {
 				t.Errorf("%s: HTTP %d with %q", match[1], w.Code, got)

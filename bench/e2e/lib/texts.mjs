@@ -1,6 +1,7 @@
 // The page's texts for tests, by language and key. Importing this also gives the page's modules the English ones.
 import { readFileSync } from "node:fs";
-import { LANGUAGES, flatten } from "../../../node/web/page/catalogue.js";
+import { LANGUAGES } from "../../../node/web/page/browser/language.js";
+import { flatten } from "../../../node/web/page/catalogue.js";
 import { use } from "../../../node/web/page/i18n.js";
 
 /** @param {string} language */

@@ -1,7 +1,8 @@
 // Small decisions of the page: shortcuts and texts.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { choose, failure, t as text } from "../../../node/web/page/i18n.js";
+import { firstKnown } from "../../../node/web/page/browser/language.js";
+import { failure, t as text } from "../../../node/web/page/i18n.js";
 import { placeOf } from "../../../node/web/page/state/names.js";
 import { buttonFor } from "../../../node/web/page/ui/call/shortcuts.js";
 import "../lib/texts.mjs";
@@ -22,7 +23,7 @@ test("texts quote neither exceptions nor the server, and name no node", (t) => {
 });
 
 test("the page takes the first of the browser's languages that it has", () => {
-  assert.deepEqual([["fr-CA", "en"], ["es", "de"], ["es"], []].map(choose), ["fr", "de", "en", "en"]);
+  assert.deepEqual([["fr-CA", "en"], ["es", "de"], ["es"], []].map(firstKnown), ["fr", "de", "en", "en"]);
 });
 
 test("each failure has its own sentence", () => {

@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { test } from "node:test";
 import { TEXTS } from "../../../node/web/page/browser/loadfailure.js";
-import { LANGUAGES, fill } from "../../../node/web/page/catalogue.js";
+import { LANGUAGES } from "../../../node/web/page/browser/language.js";
+import { fill } from "../../../node/web/page/catalogue.js";
 import { sectionsOf, strings } from "../lib/texts.mjs";
 
 const NODE = new URL("../../../node/", import.meta.url);

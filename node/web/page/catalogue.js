@@ -3,9 +3,6 @@
 import { loadAsset } from "./browser/assets.js";
 import { showLoadFailure } from "./browser/loadfailure.js";
 
-/** Each has a file of that name. node/web/texts.go reads them too. */
-export const LANGUAGES = ["en", "fr", "de", "nl"];
-
 /**
  * @typedef {string | Partial<Record<Intl.LDMLPluralRule, string>>} Text the plural forms depend on the value of {n}
  * @typedef {Record<string, Text>} Catalogue in a key with an underscore, the suffix is often a value from the API

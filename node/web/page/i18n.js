@@ -1,14 +1,5 @@
-// Selects the language and inserts the texts.
-import { LANGUAGES, fill } from "./catalogue.js";
-
-// choose returns the first wanted language that exists, or English.
-export function choose(wanted) {
-  for (const tag of wanted) {
-    const short = tag.toLowerCase().split("-")[0];
-    if (LANGUAGES.includes(short)) return short;
-  }
-  return "en";
-}
+// The texts in the page's language.
+import { fill } from "./catalogue.js";
 
 export let language = "en";
 

@@ -1,7 +1,7 @@
 // @ts-check
 // The choice of the page's language.
 import { memory } from "../../../web/page/browser/storage.js";
-import { LANGUAGES } from "../../../web/page/catalogue.js";
+import { LANGUAGES } from "../../../web/page/browser/language.js";
 import { language, t } from "../../../web/page/i18n.js";
 import { capital } from "../../../web/page/state/names.js";
 import { openDialog } from "../../../web/page/ui/dialogs.js";

@@ -2,7 +2,8 @@
 // Retries the page's script and style sheet, and reports a page that stays blank. It is inlined before them in the
 // HTML, so it needs no request of its own. If a proxy's Content-Security-Policy blocks it, the page loads without it.
 import { appendResource, assetURL } from "./assets.js";
-import { hideLoadFailure, showLoadFailure, userLanguage } from "./loadfailure.js";
+import { userLanguage } from "./language.js";
+import { hideLoadFailure, showLoadFailure } from "./loadfailure.js";
 import { retry } from "./retry.js";
 
 /** In ms. The page loads within this time at 130 kbit/s. The message disappears if it loads later. */

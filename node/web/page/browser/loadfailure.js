@@ -1,5 +1,6 @@
 // @ts-check
 // Says that the page has failed to load. It needs no style sheet and no texts, because they may be what is missing.
+import { userLanguage } from "./language.js";
 
 /** @type {Record<string, [message: string, button: string]>} */
 export const TEXTS = {
@@ -10,16 +11,6 @@ export const TEXTS = {
   nl: ["De pagina kon niet worden geladen. Controleer uw verbinding en probeer het opnieuw.", "Opnieuw proberen"],
 };
 const ID = "load-failure";
-
-/** Returns the language that the page will select. */
-export function userLanguage() {
-  let chosen = "";
-  try {
-    chosen = localStorage.getItem("maille.language") ?? "";
-  } catch { /* the browser blocks storage */ }
-  const wanted = [chosen, ...navigator.languages].map((tag) => tag.toLowerCase().split("-")[0]);
-  return wanted.find((tag) => tag in TEXTS) ?? "en";
-}
 
 export function showLoadFailure() {
   if (document.readyState === "loading") {
