@@ -36,13 +36,11 @@ export const keepsPlace = (shown) => (/** @type {HTMLElement} */ { style }) => {
   else if (!shown && style.order) style.order = "";
 };
 
-/**
- * @param {Call} call
- * @param {CallParts} parts
- * @returns {Card[]}
- */
-export const cardsOf = (call, { cards = [] }) =>
-  [silenceCard(call), problemsCard(call), ...cards.flatMap((card) => card || [])];
+/** @param {Call} call */
+export const ownCards = (call) => [silenceCard(call), problemsCard(call)];
+
+/** @param {CallParts} parts */
+export const featureCards = ({ cards = [] }) => cards.flatMap((card) => card || []);
 
 /**
  * @param {Call} call
@@ -59,10 +57,13 @@ export function cardsView(call, parts) {
     signal.addEventListener("abort", () => sizes.disconnect());
   };
   return h("section", { id: "cards", "aria-label": t("notices"), connect },
-    cardsOf(call, parts).map(({ id, text, level, live, controls }) =>
-      h("div", { key: id, class: "note", "data-level": text ? level : "", sync: keepsPlace(text !== "") },
-        h("p", { id, ...live }, text), text && controls)));
+    ownCards(call).map(cardView), h("div", { id: "cards-extra" }, featureCards(parts).map(cardView)));
 }
+
+/** @param {Card} card */
+const cardView = ({ id, text, level, live, controls }) =>
+  h("div", { key: id, class: "note", "data-level": text ? level : "", sync: keepsPlace(text !== "") },
+    h("p", { id, ...live }, text), text && controls);
 
 /**
  * @param {Call} call

@@ -8,7 +8,7 @@ import { video } from "../devices.js";
 import { h } from "../elements.js";
 import { mount } from "../render.js";
 import { box } from "../widgets.js";
-import { cardsOf } from "./cards.js";
+import { featureCards, ownCards } from "./cards.js";
 import { indicatorsOf } from "./header.js";
 import { trackOfTile } from "./tile.js";
 import { describeInput } from "./toolbar.js";
@@ -68,7 +68,8 @@ export class FloatingWindow {
 
 /** @param {Call} call */
 function floatingView(call) {
-  const { state } = call, { tiles, floating } = state.stage, cards = cardsOf(call, call.parts());
+  const { state } = call, { tiles, floating } = state.stage;
+  const cards = [...ownCards(call), ...featureCards(call.parts())];
   /** @param {string[]} ids */
   const sentences = (...ids) =>
     indicatorsOf(state).filter(({ id }) => ids.includes(id)).map(({ sentence }) => sentence);
