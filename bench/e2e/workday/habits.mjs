@@ -123,11 +123,13 @@ async function goBack(ctx) {
 }
 
 /** Runs in the page. Adds a card like that of the problems, which the next redraw would overwrite. */
-function addProblemCard(text) {
+function addProblemCard([text, label]) {
   const card = document.getElementById("problems").parentElement.cloneNode(true);
   Object.assign(card.dataset, { level: "act", added: "" });
   card.firstElementChild.textContent = text;
-  for (const button of card.querySelectorAll("button")) button.hidden = false;
+  const close = Object.assign(document.getElementById("chat-close").cloneNode(true), { id: "" });
+  const offer = Object.assign(document.createElement("button"), { id: "low-bandwidth-offer", textContent: label });
+  card.replaceChildren(card.firstElementChild, offer, close);
   document.getElementById("cards-extra").append(card);
 }
 
@@ -137,7 +139,8 @@ async function showCardsOverChat(ctx) {
   for (const size of [{ width: 420, height: 560 }, { width: 320, height: 480 }, { width: 667, height: 331 }]) {
     await guest.setViewportSize(size);
     const before = await guest.locator("#text").boundingBox();
-    for (let i = 0; i < 2; i++) await guest.evaluate(addProblemCard, `${fr.screenDenied} ${fr.poorConnection}`);
+    const texts = [`${fr.screenDenied} ${fr.poorConnection}`, fr.lowBandwidthStart];
+    for (let i = 0; i < 2; i++) await guest.evaluate(addProblemCard, texts);
     await look(ctx, guest, `cards-${size.width}`);
     const after = await guest.locator("#text").boundingBox();
     await guest.$$eval("[data-added]", (cards) => cards.forEach((card) => card.remove()));
