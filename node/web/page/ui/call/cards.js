@@ -4,7 +4,7 @@ import { t } from "../../i18n.js";
 import { dismissProblems, levelOf, problemsOf, saveBandwidth, silenceOf, unheardOf } from "../../state/problems.js";
 import { windowChanged } from "../../state/room.js";
 import { h } from "../elements.js";
-import { focus } from "../render.js";
+import { draw, focus } from "../render.js";
 import { iconButton } from "../widgets.js";
 
 /** @import { Call } from "../../call.js" */
@@ -52,7 +52,10 @@ export function cardsView(call, parts) {
    * @type {(cards: HTMLElement, signal: AbortSignal) => void}
    */
   const connect = (cards, signal) => {
-    const sizes = new ResizeObserver(() => call.update(windowChanged, { cardsHeight: cards.offsetHeight }));
+    const sizes = new ResizeObserver(() => {
+      call.update(windowChanged, { cardsHeight: cards.offsetHeight });
+      draw(); // in this frame, or else the chat's field would jump
+    });
     sizes.observe(cards);
     signal.addEventListener("abort", () => sizes.disconnect());
   };
