@@ -1,0 +1,148 @@
+// Package names compares the names of people, and reads the lists of them that users paste. It does no I/O.
+package names
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/cases"
+	"golang.org/x/text/language"
+	"golang.org/x/text/unicode/norm"
+)
+
+// plainLetters has the letters that Unicode does not decompose, and the apostrophe that word processors insert.
+var plainLetters = strings.NewReplacer(
+	"œ", "oe", "æ", "ae", "ß", "ss", "ø", "o", "ł", "l", "đ", "d", "ı", "i", "’", "'")
+
+// Fold returns text in lower case and without accents.
+func Fold(text string) string {
+	return plainLetters.Replace(strings.Map(func(r rune) rune {
+		if r > unicode.MaxASCII && unicode.Is(unicode.Mn, r) {
+			return -1
+		}
+		return unicode.ToLower(r)
+	}, norm.NFKD.String(text)))
+}
+
+// LowerASCII is for comparing addresses. strings.ToLower turns some other letters into ASCII ones, such as İ into i.
+func LowerASCII(s string) string {
+	return strings.Map(func(r rune) rune {
+		if r > unicode.MaxASCII {
+			return r
+		}
+		return unicode.ToLower(r)
+	}, s)
+}
+
+// titles precede a name in the languages of the page. They are folded.
+var titles = []string{
+	"m", "mme", "mlle", "monsieur", "madame", "mr", "mrs", "ms", "miss", "dr", "cllr", "herr", "frau", "dhr", "mevr",
+}
+
+func isSeparator(r rune) bool {
+	return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !unicode.IsMark(r)
+}
+
+func isTitle(word string) bool { return slices.Contains(titles, strings.TrimSuffix(Fold(word), ".")) }
+
+// Name is the words of a name, folded and sorted. It has no title, and no remark in parentheses such as "(guest)".
+type Name []string
+
+// Of returns the words of a name.
+func Of(text string) Name {
+	if before, _, _ := strings.Cut(text, "("); strings.TrimSpace(before) != "" {
+		text = before
+	}
+	words := strings.FieldsFunc(Fold(text), isSeparator)
+	if len(words) > 1 && isTitle(words[0]) {
+		words = words[1:]
+	}
+	slices.Sort(words)
+	return words
+}
+
+// Key is the same for "MARTIN, Chloé" and "Mme Chloe Martin (invitée)".
+func Key(text string) string { return strings.Join(Of(text), " ") }
+
+// Set has the names of several people. Its zero value is empty.
+type Set struct{ byKey map[string][]string }
+
+// Add enters a name.
+func (s *Set) Add(name string) {
+	if s.byKey == nil {
+		s.byKey = make(map[string][]string)
+	}
+	s.byKey[Key(name)] = append(s.byKey[Key(name)], name)
+}
+
+// Has reports whether a name can mean one of them. Different titles or remarks tell namesakes apart, as in "M. Martin"
+// and "Mme Martin", but a missing one does not.
+func (s *Set) Has(name string) bool {
+	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
+	return slices.ContainsFunc(s.byKey[Key(name)], func(other string) bool {
+		return !differ(titleOf(name), titleOf(other)) && !differ(remarkOf(name), remarkOf(other))
+	})
+}
+
+// titleOf returns the first and the last letter of a title, which "Mme" and "Madame" share.
+func titleOf(name string) string {
+	words := strings.FieldsFunc(Fold(name), isSeparator)
+	switch {
+	case len(words) < 2 || !isTitle(words[0]):
+		return ""
+	case words[0] == "m":
+		return "mr"
+	}
+	return words[0][:1] + words[0][len(words[0])-1:]
+}
+
+func remarkOf(name string) string {
+	_, remark, _ := strings.Cut(name, "(")
+	return Fold(remark)
+}
+
+// FromAddress guesses "Odile Marchand" from odile.marchand@example.org.
+func FromAddress(address string) string {
+	local, _, _ := strings.Cut(address, "@")
+	words := strings.FieldsFunc(local, func(r rune) bool { return r == '.' || r == '_' })
+	return cases.Title(language.Und).String(cmp.Or(strings.Join(words, " "), local))
+}
+
+// Likeness says how well two names fit the same person.
+type Likeness int
+
+const (
+	Unlike Likeness = iota
+	// Partial means that one name has only words and initials of the other, as "Martin" or "C. Martin" do.
+	Partial
+	Same
+)
+
+// Compare is symmetric.
+func Compare(a, b Name) Likeness {
+	switch {
+	case len(a) == 0 || len(b) == 0:
+		return Unlike
+	case slices.Equal(a, b):
+		return Same
+	case a.abbreviates(b) || b.abbreviates(a):
+		return Partial
+	}
+	return Unlike
+}
+
+// abbreviates needs at least one whole word.
+func (n Name) abbreviates(full Name) (whole bool) {
+	for _, word := range n {
+		startsWithIt := func(other string) bool { return strings.HasPrefix(other, word) }
+		switch {
+		case len(word) > 1 && slices.Contains(full, word):
+			whole = true
+		case len(word) > 1 || !slices.ContainsFunc(full, startsWithIt):
+			return false
+		}
+	}
+	return whole
+}
