@@ -34,8 +34,8 @@ type membership struct {
 	identity    string
 	microphone  *microphone
 	mix         mix
-	star        bool // the previous digit was *
-	lost        bool // the caller must rejoin
+	starUntil   time.Time // until when a digit completes the * before it
+	lost        bool      // the caller must rejoin
 	// unique is true if another participant already uses the identity derived from the number.
 	unique bool
 	call   *call
@@ -288,27 +288,20 @@ func (c *call) handleRoomEvents() {
 	}
 }
 
+// commandTimeout is how long a * waits for its digit, which is twice the usual timeout between two digits. After that,
+// 6 and 9 answer a poll again.
+const commandTimeout = 10 * time.Second
+
 // handleDigit handles a DTMF digit during the meeting. The sequence *6 toggles mute, *9 raises or lowers a hand, and *0
 // calls a host to a group. During a poll, any other digit is a vote, and none reaches the room.
 func (v *membership) handleDigit(k byte) {
-	if v.star && k == '6' {
-		muted := !v.call.muted.Load()
-		v.call.muted.Store(muted)
-		v.participant.Mute(muted)
-		v.call.prompter.say(mutePrompt(muted))
+	now := time.Now()
+	afterStar := now.Before(v.starUntil)
+	isCommand := k == '*' || afterStar && v.runCommand(k)
+	v.starUntil = time.Time{}
+	if k == '*' {
+		v.starUntil = now.Add(commandTimeout)
 	}
-	if v.star && k == '9' {
-		since := ""
-		if v.participant.Attributes()[livekit.HandAttribute] == "" {
-			since = time.Now().UTC().Format(livekit.HandFormat)
-		}
-		v.participant.SetAttributes(map[string]string{livekit.HandAttribute: since})
-	}
-	if v.star && k == '0' && v.call.service.isGroup(v.room) {
-		v.call.callHost()
-	}
-	isCommand, now := v.star || k == '*', time.Now()
-	v.star = k == '*'
 	v.call.followPoll(now)
 	switch {
 	case !now.Before(v.call.voting.secretUntil):
@@ -316,6 +309,28 @@ func (v *membership) handleDigit(k byte) {
 	case !isCommand:
 		v.call.vote(k)
 	}
+}
+
+// runCommand carries out the digit that follows a *, and reports whether the two are a command.
+func (v *membership) runCommand(k byte) bool {
+	switch {
+	case k == '6':
+		muted := !v.call.muted.Load()
+		v.call.muted.Store(muted)
+		v.participant.Mute(muted)
+		v.call.prompter.say(mutePrompt(muted))
+	case k == '9':
+		since := ""
+		if v.participant.Attributes()[livekit.HandAttribute] == "" {
+			since = time.Now().UTC().Format(livekit.HandFormat)
+		}
+		v.participant.SetAttributes(map[string]string{livekit.HandAttribute: since})
+	case k == '0' && v.call.service.isGroup(v.room):
+		v.call.callHost()
+	default:
+		return false
+	}
+	return true
 }
 
 // setStatus updates the participant's sip.callStatus attribute.
