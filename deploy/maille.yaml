@@ -495,6 +495,9 @@ meetings:
   expiry_days: 400
   # Days after which a meeting's recordings, transcripts and minutes are deleted.
   recording_retention_days: 30
+  # RTMP servers to which hosts may stream their meeting, each as its URL without a stream key.
+  # Empty disables streaming by hosts.
+  # stream_servers: rtmps://live.example.org/app
 
   # Sign-in by OpenID Connect.
   oidc:

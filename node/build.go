@@ -108,6 +108,7 @@ func (b *builder) build() (*Node, error) {
 	recorder.OnStored(b.files.AddRecording)
 	recorder.DiscardIf(b.files.Discarded)
 	recorder.ResumeAfterRestart(b.meetings.OwnsRecording)
+	recorder.ContinueWhileEmpty(b.meetings.OutlastsEmptyRoom)
 	n, err := b.buildFrontend(auditLog, agents, streams.AdmitWHIP)
 	if err != nil {
 		return nil, err

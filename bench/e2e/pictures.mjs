@@ -120,13 +120,14 @@ async function hold(ctx, language) {
   for (const guest of guests.slice(1)) await guest.click("#poll-show");
   for (const voter of [host, ...guests]) {
     for (const control of ["#polls form input", "#polls .cast"]) await voter.click(control);
-    await voter.locator("#poll-status", { hasText: /[A-Z2-7]{12}/ }).waitFor();
+    await voter.waitForSelector(".own-receipts");
   }
   for (const control of ["#poll-close", "#more", "#groups-toggle"]) await host.click(control);
   await host.fill("#groups-minutes", "15");
-  await host.locator("#groups label", { hasText: names[1] }).locator("select").selectOption({ index: 0 });
-  await host.click("#groups-open");
-  await host.waitForFunction(() => document.querySelectorAll("#groups .part + .part .move").length === 2);
+  for (const control of ["#groups-assign", `.person:has-text("${names[1]}")`, ".room .move", "#assignment-open"]) {
+    await host.click(control);
+  }
+  await host.waitForFunction(() => document.querySelectorAll("#groups .part + .part li").length === 2);
   await shoot(host, "groups");
   await host.click("#host-toggle");
   for (const control of ["#end", "#confirm-yes", "#open-recordings", ".play"]) await host.click(control);

@@ -222,6 +222,9 @@ func (j *jury) searchDocuments() {
 		j.t.Errorf("the vote must be in the minutes, but not in the prompts:\n%s", texts[".md"])
 	}
 	for format, text := range texts {
+		if strings.Contains(text, groupMotion) {
+			j.t.Errorf("%s has the vote of a group", format)
+		}
 		found := slices.Compact(slices.Sorted(slices.Values(markerPattern.FindAllString(text, -1))))
 		wantLines(j.t, "the markers in "+format, found, slices.Sorted(slices.Values(j.spoken))...)
 		for _, a := range j.people {

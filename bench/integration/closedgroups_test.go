@@ -6,12 +6,15 @@ import (
 	"time"
 
 	"maille/bench/load/client"
+	"maille/node/meet/credentials"
+	"maille/node/meet/rights"
 	"maille/proto/livekit"
 )
 
-// This file has the groups and the vote with which TestClosedMeeting ends.
+// This file has the groups and the votes with which TestClosedMeeting ends.
 
-const motion = "Motion of the jury"
+// The questions of the votes. Unlike the other markers they are stored, but only the first may be in the minutes.
+const motion, groupMotion = "Motion of the jury", "Motion of one group"
 
 // holdWorkshop sends those who are inside to random rooms, in which everyone writes, while the owner speaks in the main
 // room. For the model, they leave and return.
@@ -21,6 +24,7 @@ func (j *jury) holdWorkshop() {
 	}
 	if j.webinar {
 		j.chair.expect("groups_in_webinar", "POST groups/open", groupsOf(nil))
+		j.holdRollCall(j.people, "everyone")
 		return
 	}
 	var rooms [3][]*attendee // the main room is last
@@ -33,11 +37,11 @@ func (j *jury) holdWorkshop() {
 			}
 		}
 	}
-	away, credentials := slices.Concat(rooms[0], rooms[1]), make(map[*attendee]*credential)
+	away, admittedWith := slices.Concat(rooms[0], rooms[1]), make(map[*attendee]*credential)
 	j.t.Logf("groups of %d and %d", len(rooms[0]), len(rooms[1]))
 	j.chair.act("groups/open", groupsOf(members[:]...))
 	for _, a := range away {
-		credentials[a] = a.inside
+		admittedWith[a] = a.inside
 		a.exit(time.Time{})
 		j.follow(a)
 	}
@@ -65,14 +69,43 @@ func (j *jury) holdWorkshop() {
 		}
 	}
 	j.searchInboxes()
+	j.holdRollCall(rooms[0], "voters")
 
 	j.chair.act("groups/close", nil)
 	for _, a := range away {
 		j.follow(a)
-		a.enter(credentials[a], time.Now())
+		a.enter(admittedWith[a], time.Now())
 		a.saidWhenLastIn = len(j.said)
 	}
 	j.observe()
+}
+
+// holdRollCall lets everyone read what they can of a vote. Their inboxes must then have no name from a webinar's
+// audience, and only those of its voters and of the hosts the question of a group.
+func (j *jury) holdRollCall(voters []*attendee, audience string) {
+	voters = slices.DeleteFunc(slices.Clone(voters), func(a *attendee) bool { return a.inside == nil })
+	if j.limited || len(voters) == 0 {
+		return
+	}
+	question, ids := map[string]string{"voters": groupMotion, "everyone": "Roll call"}[audience], []rights.Attendee{}
+	for _, a := range voters {
+		ids = append(ids, credentials.ParseAttendee(a.ownIdentity))
+	}
+	j.chair.act("polls", object{"id": "r", "kind": "roll_call", "question": question})
+	j.chair.act("polls/r/open", object{"voters": ids, "audience": audience})
+	for _, a := range voters {
+		a.casts("", "r", j.random.IntN(3), "")
+	}
+	j.chair.act("polls/r/close", nil)
+	for _, a := range j.people {
+		read := slices.Concat(a.request("GET", "polls/r", nil).body, a.request("GET", "polls?all", nil).body)
+		a.inbox.add(read)
+		votes, knows := slices.Contains(voters, a), strings.Contains(string(read), question)
+		if votes && !knows || knows && question == groupMotion && !votes && !a.cohost && !a.organiser {
+			j.t.Errorf("%s, who votes: %t, reads %s", a.name, votes, read)
+		}
+	}
+	j.searchInboxes()
 }
 
 func (j *jury) follow(a *attendee) {

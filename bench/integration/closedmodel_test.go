@@ -82,7 +82,8 @@ func (m *juryModel) allows(k *credential, method, path string) bool {
 	case among(`~/admit ~/refuse ~/hold ~/remove ~/readmit ~/lock ~/mute ~/lower ~/screen ~/webinar ~/floor ~/end
 		~/chat/history ~/chat/mode ~/chat/delete ~/transcription ~/room-microphone ~/interpreter
 		~/recording/start ~/recording/stop ~/groups/open ~/groups/assign ~/groups/timer ~/groups/message ~/groups/close
-		~/voters ~/polls ~/polls/{item} ~/polls/{item}/open ~/polls/{item}/close`):
+		~/voters ~/polls ~/polls/{item} ~/polls/{item}/open ~/polls/{item}/close ~/polls/{item}/cancel
+		~/polls/{item}/record ~/council ~/council/sitting ~/groups/add ~/groups/return ~/stream/stop`):
 		return k.hosts() || member && k.holder.cohost
 	case slices.Contains([]string{"DELETE ~", "POST ~/organisers", "POST ~/owner"}, method+" "+path):
 		return false // only the owner

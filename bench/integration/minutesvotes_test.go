@@ -40,9 +40,14 @@ func TestMinutesListEveryVoteOfTheirTranscript(t *testing.T) {
 		files := c.nextEvent("minutes_ready")
 		var written struct{ Votes []document.Vote }
 		check(t, json.Unmarshal(c.file(files, ".json"), &written))
+		adopted := func(question string) document.Vote {
+			return document.Vote{
+				Kind: document.RollCall, Question: question, Counts: []uint32{1, 0, 0}, Electorate: 1,
+				Outcome: document.Adopted,
+			}
+		}
 		want := []document.Vote{
-			{Kind: document.RollCall, Question: "early", Counts: []uint32{1, 0, 0}, Electorate: 1},
-			{Kind: document.RollCall, Question: "silent", Counts: []uint32{1, 0, 0}, Electorate: 1},
+			adopted("early"), adopted("silent"),
 			{Kind: document.SecretVote, Question: "unfinished", Electorate: 1, Open: true},
 		}
 		if !reflect.DeepEqual(written.Votes, want) {

@@ -3,8 +3,10 @@ package integration
 import (
 	"cmp"
 	"fmt"
+	"html"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -21,15 +23,18 @@ import (
 )
 
 type pollReply struct {
-	State      string
-	Counts     []int
-	Turnout    int
-	Electorate int
-	Ballots    []struct {
+	State, Outcome, Cancellation string
+	Withheld                     int
+	Counts                       []int
+	Turnout                      int
+	Electorate                   int
+	Ballots                      []struct {
 		Number int
 		Cast   bool
 	}
 	Roll []struct {
+		Number   int
+		InRoom   bool `json:"in_room"`
 		Name     string
 		ProxyFor string `json:"proxy_for"`
 		Voted    bool
@@ -74,6 +79,30 @@ func (v *visitor) casts(code, id string, choice int, nonce string) meetingReply 
 		ballot["number"] = own[0].Number
 	}
 	return v.expect(code, "POST polls/"+id+"/ballot", ballot)
+}
+
+var markup = regexp.MustCompile(`<[^>]*>`)
+
+// recordOfDecisions returns the document's text, with a line for each paragraph and only ordinary spaces.
+func (v *visitor) recordOfDecisions(language string) string {
+	v.c.t.Helper()
+	odt := v.download("/m/api/meetings/" + v.id + "/poll-report?zone=Europe/Paris&language=" + language)
+	plain := strings.NewReplacer("</text:p>", "\n", "</text:h>", "\n", "\u00a0", " ")
+	text := plain.Replace(odtText(v.c.t.(*testing.T), odt))
+	return html.UnescapeString(markup.ReplaceAllString(text, ""))
+}
+
+// auditLog returns what all nodes have written to their directories in dir.
+func auditLog(t *testing.T, dir string) string {
+	logs, err := filepath.Glob(filepath.Join(dir, "*", "*"))
+	check(t, err)
+	var all []byte
+	for _, file := range logs {
+		content, err := os.ReadFile(file)
+		check(t, err)
+		all = append(all, content...)
+	}
+	return string(all)
 }
 
 func (v *visitor) switchesTo(node string) *visitor {
@@ -144,13 +173,10 @@ func TestRollCall(t *testing.T) {
 		}
 		host.act("polls/v/close", nil)
 
-		report := func() string {
-			return odtText(t, host.download("/m/api/meetings/"+host.id+"/poll-report?language=en&zone=Europe/Paris"))
-		}
+		report := func() string { return host.recordOfDecisions("en") }
 		for _, want := range []string{
-			"Adopt &lt;b&gt;A &amp; B&lt;/b&gt;?", "Entitled to vote: 3", "Irene: Against", "Paul, by proxy to " +
-				"Irene: Abstain",
-			"Odile: did not vote",
+			"Adopt <b>A & B</b>?", "Entitled to vote: 3", "Rejected.", "Against (1): Irene",
+			"Abstain (1): Paul, by proxy to Irene", "Did not vote (1): Odile",
 		} {
 			if !strings.Contains(report(), want) {
 				t.Errorf("the report lacks %q:\n%s", want, report())
@@ -168,7 +194,7 @@ func TestRollCall(t *testing.T) {
 			time.Sleep(5 * time.Second)
 			return !c.storesAnywhere("Irene")
 		})
-		if text := report(); !strings.Contains(text, "Name erased: Against") || !strings.Contains(text, "Against: 1") {
+		if text := report(); !strings.Contains(text, "Against (1): Name erased") {
 			t.Errorf("after the erasure, the report is:\n%s", text)
 		}
 	})
@@ -224,14 +250,7 @@ func TestSecretVoteOutlastsItsLeaderAndItsChair(t *testing.T) {
 		if n := c.ballotKeys(others[0]) + c.ballotKeys(others[1]); n != 0 || c.ballotKeys(leader) != 1 {
 			t.Errorf("%d keys outlast the count on the live nodes", n)
 		}
-		logs, err := filepath.Glob(filepath.Join(auditDir, "*", "*"))
-		check(t, err)
-		var audit []byte
-		for _, file := range logs {
-			content, _ := os.ReadFile(file) // the check below needs its entries
-			audit = append(audit, content...)
-		}
-		if text := string(audit); !strings.Contains(text, "/close") || strings.Contains(text, "/ballot") {
+		if text := auditLog(t, auditDir); !strings.Contains(text, "/close") || strings.Contains(text, "/ballot") {
 			t.Errorf("the audit log is:\n%s", text)
 		}
 	})
@@ -285,7 +304,7 @@ func TestCallerWorksInAGroupAndVotes(t *testing.T) {
 		}
 		caller.press("7")
 		host.openVote("v", "secret", "Adopt?")
-		caller.press("52")
+		caller.press("5*2") // a * that starts no command does not take the next digit
 		time.Sleep(propagation)
 		caller.press("1")
 		host.act("polls/v/close", nil)

@@ -65,7 +65,7 @@ var pure = []string{
 	"relay/twcc", "relay/allocate",
 	"relay/wire", "relay/backoff", "relay/leaky", "placement/policy", "placement/state", "mesh/view", "node/agent/jobplan", "node/config/migrate", "node/sip/dsp", "bench/load/netpath",
 	"relay/link/fec", "node/quality/sessions/part", "node/egress/plan", "node/egress/statemachine",
-	"node/egress/timeline",
+	"node/egress/timeline", "node/meet/names", "node/meet/council/procedure", "node/meet/council/decisionrecord",
 	"bench/load/script", "bench/load/ledger",
 }
 

@@ -17,6 +17,7 @@ import (
 	"maille/mesh/identity"
 	"maille/node/admin"
 	"maille/node/config"
+	"maille/node/meet"
 	"maille/node/standalone"
 	"maille/node/store/legacy"
 	"maille/placement/consensus"
@@ -248,7 +249,8 @@ This node's previous store is kept in the "damaged" subdirectory of its data_dir
 					return explainStore(err, cfg, o.file)
 				}
 			}
-			if err := legacy.Restore(cfg.Name, cfg.DataDir, revoke.apply(s, time.Now()), time.Now()); err != nil {
+			restored := meet.CancelVotes(revoke.apply(s, time.Now()), time.Now())
+			if err := legacy.Restore(cfg.Name, cfg.DataDir, restored, time.Now()); err != nil {
 				return explainStore(err, cfg, o.file)
 			}
 			fmt.Fprintf(out, "%s is now the only voter, with %d rooms.\n", cfg.Name, s.NumRooms())

@@ -98,8 +98,10 @@ func printMeetingSection(w io.Writer, meetings []*adminpb.Meeting) error {
 func printUser(w io.Writer, _ []string, r *adminpb.UserReport) error {
 	u := r.User
 	fmt.Fprintf(w, "User:       %s\nName:       %s\nAddress:    %s\nColleague:  %t\nCan create: %t\nSign-ins:   %d\n",
-		u.Id, cmp.Or(u.Name, "unknown until the next sign-in"), userAddress(u), u.Colleague, u.MayCreate, r.SignIns)
-	fmt.Fprintf(w, "Attendance: %d entries\nVotes:      %d entries\n", len(r.Attendance), len(r.Votes))
+		cmp.Or(u.Id, "no account"), cmp.Or(u.Name, "unknown until the next sign-in"), userAddress(u), u.Colleague,
+		u.MayCreate, r.SignIns)
+	fmt.Fprintf(w, "Attendance: %d entries\nVotes:      %d entries\nMember of:  %d lists\n",
+		len(r.Attendance), len(r.Votes), len(r.Memberships))
 	err := printMeetingSection(w, r.Meetings)
 	fmt.Fprintln(w)
 	return cmp.Or(err, printSessions(w, &sessionspb.ListResponse{Sessions: r.Sessions, Coverage: r.Coverage}))
@@ -119,7 +121,10 @@ func printTransfer(w io.Writer, _ []string, r *adminpb.UserReport) error {
 
 func printErasure(w io.Writer, _ []string, r *adminpb.UserReport) error {
 	fmt.Fprintf(w, "erased the name, address, calls (%d), attendance entries (%d) and votes (%d) of user %s%s\n",
-		len(r.Sessions), len(r.Attendance), len(r.Votes), r.User.Id, pendingErasure(r.Pending))
+		len(r.Sessions), len(r.Attendance), len(r.Votes), cmp.Or(r.User.Id, r.User.Email), pendingErasure(r.Pending))
+	if len(r.Memberships) > 0 {
+		fmt.Fprintf(w, "removed the user from %d lists of members\n", len(r.Memberships))
+	}
 	if len(r.MeetingsWithFiles) > 0 {
 		fmt.Fprintf(w, "these meetings of the user have files, which their hosts can delete: %s\n", strings.Join(r.MeetingsWithFiles, ", "))
 	}

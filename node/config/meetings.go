@@ -9,14 +9,15 @@ import (
 
 // Meetings configures the meeting service.
 type Meetings struct {
-	Enabled                bool   `yaml:"enabled"`
-	URL                    string `yaml:"url"`
-	DialInNumber           string `yaml:"dial_in_number"`
-	PerUser                uint32 `yaml:"per_user"`
-	ExpiryDays             uint32 `yaml:"expiry_days"`
-	RecordingRetentionDays uint32 `yaml:"recording_retention_days"`
-	OIDC                   OIDC   `yaml:"oidc"`
-	Brand                  Brand  `yaml:"brand"`
+	Enabled                bool     `yaml:"enabled"`
+	URL                    string   `yaml:"url"`
+	DialInNumber           string   `yaml:"dial_in_number"`
+	PerUser                uint32   `yaml:"per_user"`
+	ExpiryDays             uint32   `yaml:"expiry_days"`
+	RecordingRetentionDays uint32   `yaml:"recording_retention_days"`
+	StreamServers          []string `yaml:"stream_servers"`
+	OIDC                   OIDC     `yaml:"oidc"`
+	Brand                  Brand    `yaml:"brand"`
 }
 
 // MeetingsURL returns the origin at which users reach the meeting service.
@@ -62,6 +63,12 @@ var meetingsFields = []Field{
 		Key: "meetings.recording_retention_days", Example: "30", ptr: func(c *Config) any { return &c.Meetings.RecordingRetentionDays },
 		Doc: "Days after which a meeting's recordings, transcripts and minutes are deleted.",
 	},
+	{
+		Key: "meetings.stream_servers", Example: "rtmps://live.example.org/app",
+		ptr: func(c *Config) any { return &c.Meetings.StreamServers },
+		Doc: "RTMP servers to which hosts may stream their meeting, each as its URL without a stream key.\n" +
+			"Empty disables streaming by hosts.",
+	},
 }
 
 // internationalNumber matches an E.164 number, whose digits may be grouped.
@@ -81,10 +88,21 @@ func (v *validation) meetings() {
 	v.positiveUpTo("meetings.per_user", m.PerUser, maxMeetingsPerUser)
 	v.positiveUpTo("meetings.expiry_days", m.ExpiryDays, maxMeetingDays)
 	v.positiveUpTo("meetings.recording_retention_days", m.RecordingRetentionDays, maxMeetingDays)
+	for i, server := range m.StreamServers {
+		if !isStreamServer(server) { // the message omits the value, which may have a stream key
+			v.invalid("meetings.stream_servers", "entry %d must have the form rtmps://HOST/APP or rtmp://HOST/APP", i+1)
+		}
+	}
 	v.brand(m.Brand)
 	if m.OIDC.Issuer != "" {
 		v.oidc(m.OIDC)
 	}
+}
+
+func isStreamServer(server string) bool {
+	u, err := url.Parse(server)
+	return err == nil && (u.Scheme == "rtmp" || u.Scheme == "rtmps") && u.Host != "" && u.User == nil &&
+		strings.Trim(u.Path, "/") != "" && !strings.ContainsAny(server, "?#")
 }
 
 func (v *validation) positiveUpTo(key string, value, limit uint32) {

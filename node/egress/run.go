@@ -110,7 +110,7 @@ func (l *loop) wait(ctx context.Context) statemachine.Event {
 	case <-j.recordChanged:
 		return statemachine.Event{Kind: statemachine.RecordChanged}
 	case <-l.ticks:
-		return statemachine.Event{Kind: statemachine.Tick, At: j.clock.now(), EmptySince: j.emptySince()}
+		return statemachine.Event{Kind: statemachine.Tick, At: j.clock.now(), EmptySince: j.abandonedSince()}
 	case why := <-j.stop:
 		stop := statemachine.Event{Kind: statemachine.Stop, At: j.clock.now(), Reason: why, EmptySince: j.emptySince()}
 		if len(j.started) == 0 {
@@ -129,6 +129,15 @@ func (l *loop) wait(ctx context.Context) statemachine.Event {
 }
 
 func (j *job) emptySince() time.Time { return j.clock.at(j.roomState.emptySince()) }
+
+// abandonedSince is like emptySince, but zero while the participants are expected back.
+func (j *job) abandonedSince() time.Time {
+	since, continues := j.emptySince(), j.workspace.continues
+	if !since.IsZero() && continues != nil && continues(j.info) {
+		return time.Time{}
+	}
+	return since
+}
 
 func (l *loop) perform(ctx context.Context, a statemachine.Action) {
 	switch j, s := l.job, l.state; a {

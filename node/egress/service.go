@@ -166,6 +166,12 @@ func (s *Service) ResumeAfterRestart(selects func(*livekit.EgressInfo) bool) {
 	s.workspace.resumes = selects
 }
 
+// ContinueWhileEmpty selects the recordings that do not end while their room is empty. It is asked at every tick of
+// such a recording, and must not block. Call ContinueWhileEmpty before Start.
+func (s *Service) ContinueWhileEmpty(selects func(*livekit.EgressInfo) bool) {
+	s.workspace.continues = selects
+}
+
 // SkipComposition implements node.Options.SkipComposition. It must be called before Start.
 func (s *Service) SkipComposition() { s.workspace.skipComposition = true }
 

@@ -32,6 +32,7 @@ type workspace struct {
 	onStored        func(StoredFile)                 // may be nil
 	deleted         func(room, egressID string) bool // may be nil
 	resumes         func(*livekit.EgressInfo) bool   // may be nil
+	continues       func(*livekit.EgressInfo) bool   // may be nil
 	skipComposition bool
 	checkSpace      func(dir string) error
 	// converting is a semaphore that limits concurrent conversions.

@@ -9,6 +9,8 @@
 //   - chat: the history of messages
 //   - groups: breakout rooms; webapi/meetingrooms.go says which rooms a meeting has
 //   - polls: quick polls and formal votes
+//   - council: the members, their proxies and the rules of their votes
+//   - streaming: the hosts' live stream
 //   - recordings and attendance: what remains of a meeting
 //
 // Two hooks are not part of the server API. Package join calls admission's CheckJoin, because the API can only remove

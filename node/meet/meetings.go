@@ -77,6 +77,7 @@ func (s *Service) remove(ctx context.Context, m *meetpb.Meeting) error {
 	s.attendance.Erase(m.Id)
 	s.groups.Erase(m.Id)
 	s.polls.Erase(m.Id)
+	s.councils.Erase(m.Id)
 	return s.opts.Files.DeleteAll(directory.RoomName(m.Id))
 }
 
@@ -104,7 +105,7 @@ func (s *Service) occupied(ctx context.Context, m *meetpb.Meeting, room string, 
 	if len(local) == 0 {
 		return err
 	}
-	return cmp.Or(s.postponeExpiry(ctx, m), err)
+	return cmp.Or(s.postponeExpiry(ctx, m), s.councils.NoteArrivals(ctx, m, local), err)
 }
 
 // postponeExpiry is called while a meeting has participants.

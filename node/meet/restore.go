@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"maille/node/meet/directory"
+	"maille/node/meet/polls"
 	"maille/node/meet/recordings"
 	"maille/node/meet/signin"
 	"maille/placement/state"
@@ -54,6 +55,18 @@ func EndShares(s *state.State, now time.Time) *state.State {
 		}
 	}
 	return s.WithEntries(ended)
+}
+
+// CancelVotes returns a snapshot in which the polls and votes that were running are cancelled.
+func CancelVotes(s *state.State, now time.Time) *state.State {
+	var cancelled []*meshpb.Entry
+	for e := range s.Entries() {
+		if value := polls.CancelRunning(e, now); value != nil {
+			next := successor(e, now)
+			next.Value, cancelled = value, append(cancelled, next)
+		}
+	}
+	return s.WithEntries(cancelled)
 }
 
 // successor returns an empty entry that supersedes e, and any version that a node's journal may have kept.

@@ -13,6 +13,7 @@ import (
 	"maille/node/meet/attendance"
 	"maille/node/meet/chat"
 	"maille/node/meet/controls"
+	"maille/node/meet/council"
 	"maille/node/meet/credentials"
 	"maille/node/meet/decisions"
 	"maille/node/meet/directory"
@@ -21,6 +22,7 @@ import (
 	"maille/node/meet/polls"
 	"maille/node/meet/recordings"
 	"maille/node/meet/signin"
+	"maille/node/meet/streaming"
 	"maille/node/meet/webapi"
 	"maille/node/quality/sessions"
 	"maille/node/transcribe"
@@ -67,6 +69,8 @@ type Service struct {
 	attendance *attendance.Service
 	groups     *groups.Service
 	polls      *polls.Service
+	councils   *council.Service
+	streams    *streaming.Service
 
 	started time.Time
 	ctx     context.Context // canceled by Close
@@ -85,8 +89,9 @@ func New(d feature.Deps, o Options) *Service {
 
 	s.api.Fits = o.Fits
 	rooms := webapi.Rooms{Call: d.Call, Faults: d.Faults, AutoCreates: o.AutoCreates}
-	s.groups, s.polls = groups.New(s.api, rooms, s.users), polls.New(s.api, rooms)
-	s.api.ConfirmUpgrade()
+	s.groups, s.councils = groups.New(s.api, rooms, s.users), council.New(s.api, rooms, s.users)
+	s.polls, s.streams = polls.New(s.api, rooms, s.councils), streaming.New(s.api, rooms)
+	s.api.ConfirmUpgrades()
 	s.chat, s.attendance = chat.New(s.api, rooms), attendance.New(s.api, rooms)
 	s.controls = controls.New(s.api, controls.Options{
 		Rooms: rooms, Transcriber: o.Transcriber, Close: s.closeRooms, Move: s.groups.Move, Occupied: s.occupied,
@@ -99,7 +104,8 @@ func New(d feature.Deps, o Options) *Service {
 	s.files.Open()
 	s.desk = &helpdesk.Desk{
 		Directory: s.api.Directory, Users: s.users, SignIn: s.api.Checker.SignIn, History: o.History, Files: o.Files,
-		Attendance: s.attendance, Groups: s.groups, Polls: s.polls, Call: d.Call, Delete: s.remove,
+		Attendance: s.attendance, Groups: s.groups, Polls: s.polls, Councils: s.councils,
+		Call: d.Call, Delete: s.remove,
 	}
 
 	o.Files.Manage(files.Manager{Retention: s.files.Retention, Deleted: s.files.Deleted, CatchUp: o.CatchUp})
@@ -137,6 +143,8 @@ func (s *Service) serve() {
 	s.attendance.Serve()
 	s.groups.Serve()
 	s.polls.Serve()
+	s.councils.Serve()
+	s.streams.Serve()
 	serveLogo(s.api.Deps)
 }
 
@@ -163,6 +171,11 @@ func (s *Service) HelpDesk() *helpdesk.Desk { return s.desk }
 
 // OwnsRecording reports whether a recording belongs to the hosts of a meeting.
 func (s *Service) OwnsRecording(info *livekit.EgressInfo) bool { return s.files.OwnsRecording(info) }
+
+// OutlastsEmptyRoom reports whether the hosts' recording or stream must continue, because everyone is in the groups.
+func (s *Service) OutlastsEmptyRoom(info *livekit.EgressInfo) bool {
+	return s.AwaitsGroups(info.RoomName) && (s.OwnsRecording(info) || s.streams.IsOwn(info))
+}
 
 // Describe is recordings.Routes.Describe.
 func (s *Service) Describe(room string, started time.Time) document.Meeting {

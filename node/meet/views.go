@@ -1,6 +1,7 @@
 package meet
 
 import (
+	"slices"
 	"time"
 
 	"maille/node/meet/admission"
@@ -87,10 +88,14 @@ func (s *Service) state(c *webapi.Call) (any, error) {
 		waiting, removed = append(append(waiting, held...), s.admission.Knocking(decided)...), append(removed, gone...)
 	}
 	egress := s.opts.Recordings(&livekit.ListEgressRequest{RoomName: c.Room}).GetItems()
+	isRecording := func(info *livekit.EgressInfo) bool {
+		return recordings.Running(info) && !recordings.OnlyStreams(info)
+	}
 	return map[string]any{
 		"meeting": s.viewFor(c, c.Meeting), "waiting": waiting, "removed": removed, "screening": decided.Screens(),
 		"locked": decided.InForce(decided.Lock), "screen_share": decided.MayShare(rights.Standing{}),
 		"webinar": decided.InForce(decided.Webinar), "chat_history": decided.InForce(decided.Chat),
 		"chat": decided.ChatMode(), "interrupted_recording": recordings.Interrupted(egress),
+		"recording": slices.ContainsFunc(egress, isRecording), "stream": s.streams.Describe(c, egress),
 	}, nil
 }

@@ -293,6 +293,7 @@ type UserReport struct {
 	Pending           []string      `protobuf:"bytes,7,rep,name=pending,proto3" json:"pending,omitempty"` // after an erasure: see maille.sessions.EraseResponse
 	Attendance        []*Attendance `protobuf:"bytes,8,rep,name=attendance,proto3" json:"attendance,omitempty"`
 	Votes             []*Vote       `protobuf:"bytes,9,rep,name=votes,proto3" json:"votes,omitempty"`
+	Memberships       []*Membership `protobuf:"bytes,10,rep,name=memberships,proto3" json:"memberships,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -390,7 +391,91 @@ func (x *UserReport) GetVotes() []*Vote {
 	return nil
 }
 
-// A ballot to which a user was entitled in a formal vote.
+func (x *UserReport) GetMemberships() []*Membership {
+	if x != nil {
+		return x.Memberships
+	}
+	return nil
+}
+
+// An entry in a meeting's list of members.
+type Membership struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Meeting       string                 `protobuf:"bytes,1,opt,name=meeting,proto3" json:"meeting,omitempty"` // its ID
+	Title         string                 `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"`
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	Address       string                 `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"`
+	ProxyTo       string                 `protobuf:"bytes,5,opt,name=proxy_to,json=proxyTo,proto3" json:"proxy_to,omitempty"` // the member who holds their proxy
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Membership) Reset() {
+	*x = Membership{}
+	mi := &file_admin_users_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Membership) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Membership) ProtoMessage() {}
+
+func (x *Membership) ProtoReflect() protoreflect.Message {
+	mi := &file_admin_users_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Membership.ProtoReflect.Descriptor instead.
+func (*Membership) Descriptor() ([]byte, []int) {
+	return file_admin_users_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Membership) GetMeeting() string {
+	if x != nil {
+		return x.Meeting
+	}
+	return ""
+}
+
+func (x *Membership) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *Membership) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Membership) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Membership) GetProxyTo() string {
+	if x != nil {
+		return x.ProxyTo
+	}
+	return ""
+}
+
+// A user's entry in the record of a formal vote.
 type Vote struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Meeting  string                 `protobuf:"bytes,1,opt,name=meeting,proto3" json:"meeting,omitempty"` // its ID
@@ -399,14 +484,16 @@ type Vote struct {
 	Name     string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
 	ProxyFor string                 `protobuf:"bytes,5,opt,name=proxy_for,json=proxyFor,proto3" json:"proxy_for,omitempty"` // the member whom the user represented
 	// For a roll call: for, against or abstain. For a secret vote: voted. Empty without a ballot, or before the count.
-	Ballot        string `protobuf:"bytes,6,opt,name=ballot,proto3" json:"ballot,omitempty"`
+	Ballot string `protobuf:"bytes,6,opt,name=ballot,proto3" json:"ballot,omitempty"`
+	// For a member who had no ballot to cast: represented, absent or not_taking_part.
+	Status        string `protobuf:"bytes,7,opt,name=status,proto3" json:"status,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Vote) Reset() {
 	*x = Vote{}
-	mi := &file_admin_users_proto_msgTypes[5]
+	mi := &file_admin_users_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -418,7 +505,7 @@ func (x *Vote) String() string {
 func (*Vote) ProtoMessage() {}
 
 func (x *Vote) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[5]
+	mi := &file_admin_users_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -431,7 +518,7 @@ func (x *Vote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vote.ProtoReflect.Descriptor instead.
 func (*Vote) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{5}
+	return file_admin_users_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Vote) GetMeeting() string {
@@ -476,6 +563,13 @@ func (x *Vote) GetBallot() string {
 	return ""
 }
 
+func (x *Vote) GetStatus() string {
+	if x != nil {
+		return x.Status
+	}
+	return ""
+}
+
 // One of a user's sessions in a meeting's attendance list.
 type Attendance struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -490,7 +584,7 @@ type Attendance struct {
 
 func (x *Attendance) Reset() {
 	*x = Attendance{}
-	mi := &file_admin_users_proto_msgTypes[6]
+	mi := &file_admin_users_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -502,7 +596,7 @@ func (x *Attendance) String() string {
 func (*Attendance) ProtoMessage() {}
 
 func (x *Attendance) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[6]
+	mi := &file_admin_users_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -515,7 +609,7 @@ func (x *Attendance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attendance.ProtoReflect.Descriptor instead.
 func (*Attendance) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{6}
+	return file_admin_users_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Attendance) GetMeeting() string {
@@ -574,7 +668,7 @@ type SignInTest struct {
 
 func (x *SignInTest) Reset() {
 	*x = SignInTest{}
-	mi := &file_admin_users_proto_msgTypes[7]
+	mi := &file_admin_users_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -586,7 +680,7 @@ func (x *SignInTest) String() string {
 func (*SignInTest) ProtoMessage() {}
 
 func (x *SignInTest) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[7]
+	mi := &file_admin_users_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -599,7 +693,7 @@ func (x *SignInTest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignInTest.ProtoReflect.Descriptor instead.
 func (*SignInTest) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{7}
+	return file_admin_users_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SignInTest) GetId() string {
@@ -694,7 +788,7 @@ type UsageRequest struct {
 
 func (x *UsageRequest) Reset() {
 	*x = UsageRequest{}
-	mi := &file_admin_users_proto_msgTypes[8]
+	mi := &file_admin_users_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -706,7 +800,7 @@ func (x *UsageRequest) String() string {
 func (*UsageRequest) ProtoMessage() {}
 
 func (x *UsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[8]
+	mi := &file_admin_users_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -719,7 +813,7 @@ func (x *UsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageRequest.ProtoReflect.Descriptor instead.
 func (*UsageRequest) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{8}
+	return file_admin_users_proto_rawDescGZIP(), []int{9}
 }
 
 // Also stored, as one node's share of a month, so field numbers must not change.
@@ -737,7 +831,7 @@ type UsageMonth struct {
 
 func (x *UsageMonth) Reset() {
 	*x = UsageMonth{}
-	mi := &file_admin_users_proto_msgTypes[9]
+	mi := &file_admin_users_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -749,7 +843,7 @@ func (x *UsageMonth) String() string {
 func (*UsageMonth) ProtoMessage() {}
 
 func (x *UsageMonth) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[9]
+	mi := &file_admin_users_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -762,7 +856,7 @@ func (x *UsageMonth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageMonth.ProtoReflect.Descriptor instead.
 func (*UsageMonth) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{9}
+	return file_admin_users_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *UsageMonth) GetMonth() string {
@@ -818,7 +912,7 @@ type UsageResponse struct {
 
 func (x *UsageResponse) Reset() {
 	*x = UsageResponse{}
-	mi := &file_admin_users_proto_msgTypes[10]
+	mi := &file_admin_users_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -830,7 +924,7 @@ func (x *UsageResponse) String() string {
 func (*UsageResponse) ProtoMessage() {}
 
 func (x *UsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[10]
+	mi := &file_admin_users_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -843,7 +937,7 @@ func (x *UsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageResponse.ProtoReflect.Descriptor instead.
 func (*UsageResponse) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{10}
+	return file_admin_users_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *UsageResponse) GetMonths() []*UsageMonth {
@@ -891,7 +985,7 @@ const file_admin_users_proto_rawDesc = "" +
 	"\vUserRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12'\n" +
-	"\x0fdelete_meetings\x18\x03 \x01(\bR\x0edeleteMeetings\"\x9d\x03\n" +
+	"\x0fdelete_meetings\x18\x03 \x01(\bR\x0edeleteMeetings\"\xd9\x03\n" +
 	"\n" +
 	"UserReport\x12&\n" +
 	"\x04user\x18\x01 \x01(\v2\x12.maille.admin.UserR\x04user\x121\n" +
@@ -904,14 +998,24 @@ const file_admin_users_proto_rawDesc = "" +
 	"\n" +
 	"attendance\x18\b \x03(\v2\x18.maille.admin.AttendanceR\n" +
 	"attendance\x12(\n" +
-	"\x05votes\x18\t \x03(\v2\x12.maille.admin.VoteR\x05votes\"\xa2\x01\n" +
+	"\x05votes\x18\t \x03(\v2\x12.maille.admin.VoteR\x05votes\x12:\n" +
+	"\vmemberships\x18\n" +
+	" \x03(\v2\x18.maille.admin.MembershipR\vmemberships\"\x85\x01\n" +
+	"\n" +
+	"Membership\x12\x18\n" +
+	"\ameeting\x18\x01 \x01(\tR\ameeting\x12\x14\n" +
+	"\x05title\x18\x02 \x01(\tR\x05title\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x18\n" +
+	"\aaddress\x18\x04 \x01(\tR\aaddress\x12\x19\n" +
+	"\bproxy_to\x18\x05 \x01(\tR\aproxyTo\"\xba\x01\n" +
 	"\x04Vote\x12\x18\n" +
 	"\ameeting\x18\x01 \x01(\tR\ameeting\x12\x1a\n" +
 	"\bquestion\x18\x02 \x01(\tR\bquestion\x12\x1b\n" +
 	"\topened_ms\x18\x03 \x01(\x03R\bopenedMs\x12\x12\n" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x12\x1b\n" +
 	"\tproxy_for\x18\x05 \x01(\tR\bproxyFor\x12\x16\n" +
-	"\x06ballot\x18\x06 \x01(\tR\x06ballot\"\x86\x01\n" +
+	"\x06ballot\x18\x06 \x01(\tR\x06ballot\x12\x16\n" +
+	"\x06status\x18\a \x01(\tR\x06status\"\x86\x01\n" +
 	"\n" +
 	"Attendance\x12\x18\n" +
 	"\ameeting\x18\x01 \x01(\tR\ameeting\x12\x14\n" +
@@ -965,40 +1069,42 @@ func file_admin_users_proto_rawDescGZIP() []byte {
 	return file_admin_users_proto_rawDescData
 }
 
-var file_admin_users_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_admin_users_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_admin_users_proto_goTypes = []any{
 	(*User)(nil),              // 0: maille.admin.User
 	(*SearchRequest)(nil),     // 1: maille.admin.SearchRequest
 	(*SearchResponse)(nil),    // 2: maille.admin.SearchResponse
 	(*UserRequest)(nil),       // 3: maille.admin.UserRequest
 	(*UserReport)(nil),        // 4: maille.admin.UserReport
-	(*Vote)(nil),              // 5: maille.admin.Vote
-	(*Attendance)(nil),        // 6: maille.admin.Attendance
-	(*SignInTest)(nil),        // 7: maille.admin.SignInTest
-	(*UsageRequest)(nil),      // 8: maille.admin.UsageRequest
-	(*UsageMonth)(nil),        // 9: maille.admin.UsageMonth
-	(*UsageResponse)(nil),     // 10: maille.admin.UsageResponse
-	nil,                       // 11: maille.admin.SignInTest.ClaimsEntry
-	(*Meeting)(nil),           // 12: maille.admin.Meeting
-	(*sessions.Session)(nil),  // 13: maille.sessions.Session
-	(*sessions.Coverage)(nil), // 14: maille.sessions.Coverage
+	(*Membership)(nil),        // 5: maille.admin.Membership
+	(*Vote)(nil),              // 6: maille.admin.Vote
+	(*Attendance)(nil),        // 7: maille.admin.Attendance
+	(*SignInTest)(nil),        // 8: maille.admin.SignInTest
+	(*UsageRequest)(nil),      // 9: maille.admin.UsageRequest
+	(*UsageMonth)(nil),        // 10: maille.admin.UsageMonth
+	(*UsageResponse)(nil),     // 11: maille.admin.UsageResponse
+	nil,                       // 12: maille.admin.SignInTest.ClaimsEntry
+	(*Meeting)(nil),           // 13: maille.admin.Meeting
+	(*sessions.Session)(nil),  // 14: maille.sessions.Session
+	(*sessions.Coverage)(nil), // 15: maille.sessions.Coverage
 }
 var file_admin_users_proto_depIdxs = []int32{
 	0,  // 0: maille.admin.SearchResponse.users:type_name -> maille.admin.User
-	12, // 1: maille.admin.SearchResponse.meetings:type_name -> maille.admin.Meeting
+	13, // 1: maille.admin.SearchResponse.meetings:type_name -> maille.admin.Meeting
 	0,  // 2: maille.admin.UserReport.user:type_name -> maille.admin.User
-	12, // 3: maille.admin.UserReport.meetings:type_name -> maille.admin.Meeting
-	13, // 4: maille.admin.UserReport.sessions:type_name -> maille.sessions.Session
-	14, // 5: maille.admin.UserReport.coverage:type_name -> maille.sessions.Coverage
-	6,  // 6: maille.admin.UserReport.attendance:type_name -> maille.admin.Attendance
-	5,  // 7: maille.admin.UserReport.votes:type_name -> maille.admin.Vote
-	11, // 8: maille.admin.SignInTest.claims:type_name -> maille.admin.SignInTest.ClaimsEntry
-	9,  // 9: maille.admin.UsageResponse.months:type_name -> maille.admin.UsageMonth
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	13, // 3: maille.admin.UserReport.meetings:type_name -> maille.admin.Meeting
+	14, // 4: maille.admin.UserReport.sessions:type_name -> maille.sessions.Session
+	15, // 5: maille.admin.UserReport.coverage:type_name -> maille.sessions.Coverage
+	7,  // 6: maille.admin.UserReport.attendance:type_name -> maille.admin.Attendance
+	6,  // 7: maille.admin.UserReport.votes:type_name -> maille.admin.Vote
+	5,  // 8: maille.admin.UserReport.memberships:type_name -> maille.admin.Membership
+	12, // 9: maille.admin.SignInTest.claims:type_name -> maille.admin.SignInTest.ClaimsEntry
+	10, // 10: maille.admin.UsageResponse.months:type_name -> maille.admin.UsageMonth
+	11, // [11:11] is the sub-list for method output_type
+	11, // [11:11] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_admin_users_proto_init() }
@@ -1013,7 +1119,7 @@ func file_admin_users_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_admin_users_proto_rawDesc), len(file_admin_users_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -56,4 +56,6 @@ const (
 	GroupsTopic = "maille.groups"
 	// PollsTopic makes pages read the polls again.
 	PollsTopic = "maille.polls"
+	// NoticesTopic makes pages read the notices again, because a live stream has started or stopped.
+	NoticesTopic = "maille.notices"
 )

@@ -75,107 +75,6 @@ func (Access) EnumDescriptor() ([]byte, []int) {
 	return file_meet_meet_proto_rawDescGZIP(), []int{0}
 }
 
-type Poll_Kind int32
-
-const (
-	Poll_QUICK     Poll_Kind = 0
-	Poll_ROLL_CALL Poll_Kind = 1
-	Poll_SECRET    Poll_Kind = 2
-)
-
-// Enum value maps for Poll_Kind.
-var (
-	Poll_Kind_name = map[int32]string{
-		0: "QUICK",
-		1: "ROLL_CALL",
-		2: "SECRET",
-	}
-	Poll_Kind_value = map[string]int32{
-		"QUICK":     0,
-		"ROLL_CALL": 1,
-		"SECRET":    2,
-	}
-)
-
-func (x Poll_Kind) Enum() *Poll_Kind {
-	p := new(Poll_Kind)
-	*p = x
-	return p
-}
-
-func (x Poll_Kind) String() string {
-	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
-}
-
-func (Poll_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_meet_meet_proto_enumTypes[1].Descriptor()
-}
-
-func (Poll_Kind) Type() protoreflect.EnumType {
-	return &file_meet_meet_proto_enumTypes[1]
-}
-
-func (x Poll_Kind) Number() protoreflect.EnumNumber {
-	return protoreflect.EnumNumber(x)
-}
-
-// Deprecated: Use Poll_Kind.Descriptor instead.
-func (Poll_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{14, 0}
-}
-
-type Poll_State int32
-
-const (
-	Poll_DRAFT   Poll_State = 0
-	Poll_OPEN    Poll_State = 1
-	Poll_CLOSING Poll_State = 2 // it takes no more ballots, but is not counted yet
-	Poll_CLOSED  Poll_State = 3
-)
-
-// Enum value maps for Poll_State.
-var (
-	Poll_State_name = map[int32]string{
-		0: "DRAFT",
-		1: "OPEN",
-		2: "CLOSING",
-		3: "CLOSED",
-	}
-	Poll_State_value = map[string]int32{
-		"DRAFT":   0,
-		"OPEN":    1,
-		"CLOSING": 2,
-		"CLOSED":  3,
-	}
-)
-
-func (x Poll_State) Enum() *Poll_State {
-	p := new(Poll_State)
-	*p = x
-	return p
-}
-
-func (x Poll_State) String() string {
-	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
-}
-
-func (Poll_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_meet_meet_proto_enumTypes[2].Descriptor()
-}
-
-func (Poll_State) Type() protoreflect.EnumType {
-	return &file_meet_meet_proto_enumTypes[2]
-}
-
-func (x Poll_State) Number() protoreflect.EnumNumber {
-	return protoreflect.EnumNumber(x)
-}
-
-// Deprecated: Use Poll_State.Descriptor instead.
-func (Poll_State) EnumDescriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{14, 1}
-}
-
 // The meetings whose IDs start with the same digits.
 type Shard struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -969,6 +868,7 @@ type Decision struct {
 	Lasting       bool                   `protobuf:"varint,6,opt,name=lasting,proto3" json:"lasting,omitempty"`                             // a restriction that outlasts an empty room; v1.2.0 lets it lapse
 	Name          string                 `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`                                    // of a removed participant
 	Group         string                 `protobuf:"bytes,8,opt,name=group,proto3" json:"group,omitempty"`                                  // the ID of the group to which a person is assigned; empty for the main room
+	Home          string                 `protobuf:"bytes,9,opt,name=home,proto3" json:"home,omitempty"`                                    // their own group, while they visit another room; v1.3.0 does not set it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1055,6 +955,13 @@ func (x *Decision) GetName() string {
 func (x *Decision) GetGroup() string {
 	if x != nil {
 		return x.Group
+	}
+	return ""
+}
+
+func (x *Decision) GetHome() string {
+	if x != nil {
+		return x.Home
 	}
 	return ""
 }
@@ -1212,11 +1119,15 @@ type Groups struct {
 	Choose  bool                   `protobuf:"varint,2,opt,name=choose,proto3" json:"choose,omitempty"`   // participants choose their group
 	Minutes uint32                 `protobuf:"varint,3,opt,name=minutes,proto3" json:"minutes,omitempty"` // of the timer, or 0
 	// The remaining fields are not set in a plan.
-	Round         uint32            `protobuf:"varint,4,opt,name=round,proto3" json:"round,omitempty"`
-	OpenedMs      int64             `protobuf:"varint,5,opt,name=opened_ms,json=openedMs,proto3" json:"opened_ms,omitempty"`                                                        // Unix time
-	EndsMs        int64             `protobuf:"varint,6,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`                                                              // 0 without a timer
-	Members       map[string]string `protobuf:"bytes,7,rep,name=members,proto3" json:"members,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the ID of each person's first group, by pseudonym
-	Regions       []string          `protobuf:"bytes,8,rep,name=regions,proto3" json:"regions,omitempty"`                                                                           // the main room's limit, or none
+	Round    uint32            `protobuf:"varint,4,opt,name=round,proto3" json:"round,omitempty"`
+	OpenedMs int64             `protobuf:"varint,5,opt,name=opened_ms,json=openedMs,proto3" json:"opened_ms,omitempty"`                                                        // Unix time
+	EndsMs   int64             `protobuf:"varint,6,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`                                                              // 0 without a timer
+	Members  map[string]string `protobuf:"bytes,7,rep,name=members,proto3" json:"members,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the ID of each person's first group, by pseudonym
+	Regions  []string          `protobuf:"bytes,8,rep,name=regions,proto3" json:"regions,omitempty"`                                                                           // the main room's limit, or none
+	// v1.3.0 ignores the remaining fields.
+	MayReturn bool `protobuf:"varint,9,opt,name=may_return,json=mayReturn,proto3" json:"may_return,omitempty"` // participants can go to the main room and back to their group; also in a plan
+	// For an interpreter and each of those who need them, by pseudonym: a number that they share.
+	Parties       map[string]uint32 `protobuf:"bytes,10,rep,name=parties,proto3" json:"parties,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1307,6 +1218,20 @@ func (x *Groups) GetRegions() []string {
 	return nil
 }
 
+func (x *Groups) GetMayReturn() bool {
+	if x != nil {
+		return x.MayReturn
+	}
+	return false
+}
+
+func (x *Groups) GetParties() map[string]uint32 {
+	if x != nil {
+		return x.Parties
+	}
+	return nil
+}
+
 // A participant's latest change of rooms.
 type Move struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1364,414 +1289,6 @@ func (x *Move) GetSinceMs() int64 {
 func (x *Move) GetArrivedMs() int64 {
 	if x != nil {
 		return x.ArrivedMs
-	}
-	return 0
-}
-
-// A quick poll or a formal vote.
-type Poll struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Meeting       string                 `protobuf:"bytes,1,opt,name=meeting,proto3" json:"meeting,omitempty"`
-	Kind          Poll_Kind              `protobuf:"varint,2,opt,name=kind,proto3,enum=maille.meet.Poll_Kind" json:"kind,omitempty"`
-	State         Poll_State             `protobuf:"varint,3,opt,name=state,proto3,enum=maille.meet.Poll_State" json:"state,omitempty"`
-	Question      string                 `protobuf:"bytes,4,opt,name=question,proto3" json:"question,omitempty"`
-	Choices       []string               `protobuf:"bytes,5,rep,name=choices,proto3" json:"choices,omitempty"`                       // of a quick poll; those of a vote are for, against and abstain
-	CreatedMs     int64                  `protobuf:"varint,6,opt,name=created_ms,json=createdMs,proto3" json:"created_ms,omitempty"` // Unix time
-	OpenedMs      int64                  `protobuf:"varint,7,opt,name=opened_ms,json=openedMs,proto3" json:"opened_ms,omitempty"`
-	ClosedMs      int64                  `protobuf:"varint,8,opt,name=closed_ms,json=closedMs,proto3" json:"closed_ms,omitempty"`
-	Round         uint32                 `protobuf:"varint,9,opt,name=round,proto3" json:"round,omitempty"`                          // in which it was opened
-	Roll          []*Voter               `protobuf:"bytes,10,rep,name=roll,proto3" json:"roll,omitempty"`                            // the electorate of a vote, with one entry for each ballot
-	PublicKey     []byte                 `protobuf:"bytes,11,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"` // seals the ballots of a secret vote (RFC 9180)
-	Counts        []uint32               `protobuf:"varint,12,rep,packed,name=counts,proto3" json:"counts,omitempty"`                // by choice, once it is closed
-	Receipts      []*Receipt             `protobuf:"bytes,13,rep,name=receipts,proto3" json:"receipts,omitempty"`                    // of a closed secret vote, sorted
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Poll) Reset() {
-	*x = Poll{}
-	mi := &file_meet_meet_proto_msgTypes[14]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Poll) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Poll) ProtoMessage() {}
-
-func (x *Poll) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[14]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Poll.ProtoReflect.Descriptor instead.
-func (*Poll) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{14}
-}
-
-func (x *Poll) GetMeeting() string {
-	if x != nil {
-		return x.Meeting
-	}
-	return ""
-}
-
-func (x *Poll) GetKind() Poll_Kind {
-	if x != nil {
-		return x.Kind
-	}
-	return Poll_QUICK
-}
-
-func (x *Poll) GetState() Poll_State {
-	if x != nil {
-		return x.State
-	}
-	return Poll_DRAFT
-}
-
-func (x *Poll) GetQuestion() string {
-	if x != nil {
-		return x.Question
-	}
-	return ""
-}
-
-func (x *Poll) GetChoices() []string {
-	if x != nil {
-		return x.Choices
-	}
-	return nil
-}
-
-func (x *Poll) GetCreatedMs() int64 {
-	if x != nil {
-		return x.CreatedMs
-	}
-	return 0
-}
-
-func (x *Poll) GetOpenedMs() int64 {
-	if x != nil {
-		return x.OpenedMs
-	}
-	return 0
-}
-
-func (x *Poll) GetClosedMs() int64 {
-	if x != nil {
-		return x.ClosedMs
-	}
-	return 0
-}
-
-func (x *Poll) GetRound() uint32 {
-	if x != nil {
-		return x.Round
-	}
-	return 0
-}
-
-func (x *Poll) GetRoll() []*Voter {
-	if x != nil {
-		return x.Roll
-	}
-	return nil
-}
-
-func (x *Poll) GetPublicKey() []byte {
-	if x != nil {
-		return x.PublicKey
-	}
-	return nil
-}
-
-func (x *Poll) GetCounts() []uint32 {
-	if x != nil {
-		return x.Counts
-	}
-	return nil
-}
-
-func (x *Poll) GetReceipts() []*Receipt {
-	if x != nil {
-		return x.Receipts
-	}
-	return nil
-}
-
-// The right to one ballot.
-type Voter struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Person        string                 `protobuf:"bytes,1,opt,name=person,proto3" json:"person,omitempty"`                     // the pseudonym of the participant who casts it
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`                         // theirs; empty after an erasure
-	User          string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`                         // their ID, if they are signed in
-	ProxyFor      string                 `protobuf:"bytes,4,opt,name=proxy_for,json=proxyFor,proto3" json:"proxy_for,omitempty"` // the name of the absent member whose ballot it is
-	Voted         bool                   `protobuf:"varint,5,opt,name=voted,proto3" json:"voted,omitempty"`                      // once the vote is closed
-	Choice        uint32                 `protobuf:"varint,6,opt,name=choice,proto3" json:"choice,omitempty"`                    // the same, for a roll call
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Voter) Reset() {
-	*x = Voter{}
-	mi := &file_meet_meet_proto_msgTypes[15]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Voter) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Voter) ProtoMessage() {}
-
-func (x *Voter) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[15]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Voter.ProtoReflect.Descriptor instead.
-func (*Voter) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{15}
-}
-
-func (x *Voter) GetPerson() string {
-	if x != nil {
-		return x.Person
-	}
-	return ""
-}
-
-func (x *Voter) GetName() string {
-	if x != nil {
-		return x.Name
-	}
-	return ""
-}
-
-func (x *Voter) GetUser() string {
-	if x != nil {
-		return x.User
-	}
-	return ""
-}
-
-func (x *Voter) GetProxyFor() string {
-	if x != nil {
-		return x.ProxyFor
-	}
-	return ""
-}
-
-func (x *Voter) GetVoted() bool {
-	if x != nil {
-		return x.Voted
-	}
-	return false
-}
-
-func (x *Voter) GetChoice() uint32 {
-	if x != nil {
-		return x.Choice
-	}
-	return 0
-}
-
-// The content of a secret ballot.
-type Receipt struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Code          string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
-	Choice        uint32                 `protobuf:"varint,2,opt,name=choice,proto3" json:"choice,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Receipt) Reset() {
-	*x = Receipt{}
-	mi := &file_meet_meet_proto_msgTypes[16]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Receipt) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Receipt) ProtoMessage() {}
-
-func (x *Receipt) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[16]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Receipt.ProtoReflect.Descriptor instead.
-func (*Receipt) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{16}
-}
-
-func (x *Receipt) GetCode() string {
-	if x != nil {
-		return x.Code
-	}
-	return ""
-}
-
-func (x *Receipt) GetChoice() uint32 {
-	if x != nil {
-		return x.Choice
-	}
-	return 0
-}
-
-type Ballot struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Attempt       []byte                 `protobuf:"bytes,1,opt,name=attempt,proto3" json:"attempt,omitempty"` // tells a retry from a second ballot
-	Choice        uint32                 `protobuf:"varint,2,opt,name=choice,proto3" json:"choice,omitempty"`
-	Sealed        []byte                 `protobuf:"bytes,3,opt,name=sealed,proto3" json:"sealed,omitempty"` // replaces choice in a secret vote: an encrypted Receipt
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Ballot) Reset() {
-	*x = Ballot{}
-	mi := &file_meet_meet_proto_msgTypes[17]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Ballot) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Ballot) ProtoMessage() {}
-
-func (x *Ballot) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[17]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Ballot.ProtoReflect.Descriptor instead.
-func (*Ballot) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{17}
-}
-
-func (x *Ballot) GetAttempt() []byte {
-	if x != nil {
-		return x.Attempt
-	}
-	return nil
-}
-
-func (x *Ballot) GetChoice() uint32 {
-	if x != nil {
-		return x.Choice
-	}
-	return 0
-}
-
-func (x *Ballot) GetSealed() []byte {
-	if x != nil {
-		return x.Sealed
-	}
-	return nil
-}
-
-// What opens the ballots of a secret vote. It never enters the store.
-type BallotKey struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Poll          string                 `protobuf:"bytes,1,opt,name=poll,proto3" json:"poll,omitempty"` // its key in the store
-	PublicKey     []byte                 `protobuf:"bytes,2,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"`
-	PrivateKey    []byte                 `protobuf:"bytes,3,opt,name=private_key,json=privateKey,proto3" json:"private_key,omitempty"`
-	CreatedMs     int64                  `protobuf:"varint,4,opt,name=created_ms,json=createdMs,proto3" json:"created_ms,omitempty"` // Unix time
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *BallotKey) Reset() {
-	*x = BallotKey{}
-	mi := &file_meet_meet_proto_msgTypes[18]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *BallotKey) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*BallotKey) ProtoMessage() {}
-
-func (x *BallotKey) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[18]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use BallotKey.ProtoReflect.Descriptor instead.
-func (*BallotKey) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{18}
-}
-
-func (x *BallotKey) GetPoll() string {
-	if x != nil {
-		return x.Poll
-	}
-	return ""
-}
-
-func (x *BallotKey) GetPublicKey() []byte {
-	if x != nil {
-		return x.PublicKey
-	}
-	return nil
-}
-
-func (x *BallotKey) GetPrivateKey() []byte {
-	if x != nil {
-		return x.PrivateKey
-	}
-	return nil
-}
-
-func (x *BallotKey) GetCreatedMs() int64 {
-	if x != nil {
-		return x.CreatedMs
 	}
 	return 0
 }
@@ -1855,7 +1372,7 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\n" +
 	"may_create\x18\x04 \x01(\bR\tmayCreate\x12\x1c\n" +
 	"\tcolleague\x18\x05 \x01(\bR\tcolleague\x12\x1e\n" +
-	"\vsigned_in_s\x18\x06 \x01(\x03R\tsignedInS\"\xca\x01\n" +
+	"\vsigned_in_s\x18\x06 \x01(\x03R\tsignedInS\"\xde\x01\n" +
 	"\bDecision\x12\x0e\n" +
 	"\x02on\x18\x01 \x01(\bR\x02on\x12\x18\n" +
 	"\apresent\x18\x02 \x03(\tR\apresent\x12\x17\n" +
@@ -1865,7 +1382,8 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\awaiting\x18\x05 \x01(\bR\awaiting\x12\x18\n" +
 	"\alasting\x18\x06 \x01(\bR\alasting\x12\x12\n" +
 	"\x04name\x18\a \x01(\tR\x04name\x12\x14\n" +
-	"\x05group\x18\b \x01(\tR\x05group\"\x9d\x01\n" +
+	"\x05group\x18\b \x01(\tR\x05group\x12\x12\n" +
+	"\x04home\x18\t \x01(\tR\x04home\"\x9d\x01\n" +
 	"\x05Knock\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\fR\x06source\x12\x19\n" +
@@ -1877,7 +1395,7 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\x05Group\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
-	"\x05users\x18\x03 \x03(\tR\x05users\"\xc4\x02\n" +
+	"\x05users\x18\x03 \x03(\tR\x05users\"\xdb\x03\n" +
 	"\x06Groups\x12*\n" +
 	"\x06groups\x18\x01 \x03(\v2\x12.maille.meet.GroupR\x06groups\x12\x16\n" +
 	"\x06choose\x18\x02 \x01(\bR\x06choose\x12\x18\n" +
@@ -1886,65 +1404,22 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\topened_ms\x18\x05 \x01(\x03R\bopenedMs\x12\x17\n" +
 	"\aends_ms\x18\x06 \x01(\x03R\x06endsMs\x12:\n" +
 	"\amembers\x18\a \x03(\v2 .maille.meet.Groups.MembersEntryR\amembers\x12\x18\n" +
-	"\aregions\x18\b \x03(\tR\aregions\x1a:\n" +
+	"\aregions\x18\b \x03(\tR\aregions\x12\x1d\n" +
+	"\n" +
+	"may_return\x18\t \x01(\bR\tmayReturn\x12:\n" +
+	"\aparties\x18\n" +
+	" \x03(\v2 .maille.meet.Groups.PartiesEntryR\aparties\x1a:\n" +
 	"\fMembersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"V\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a:\n" +
+	"\fPartiesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"V\n" +
 	"\x04Move\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\x12\x1d\n" +
 	"\n" +
-	"arrived_ms\x18\x03 \x01(\x03R\tarrivedMs\"\x96\x04\n" +
-	"\x04Poll\x12\x18\n" +
-	"\ameeting\x18\x01 \x01(\tR\ameeting\x12*\n" +
-	"\x04kind\x18\x02 \x01(\x0e2\x16.maille.meet.Poll.KindR\x04kind\x12-\n" +
-	"\x05state\x18\x03 \x01(\x0e2\x17.maille.meet.Poll.StateR\x05state\x12\x1a\n" +
-	"\bquestion\x18\x04 \x01(\tR\bquestion\x12\x18\n" +
-	"\achoices\x18\x05 \x03(\tR\achoices\x12\x1d\n" +
-	"\n" +
-	"created_ms\x18\x06 \x01(\x03R\tcreatedMs\x12\x1b\n" +
-	"\topened_ms\x18\a \x01(\x03R\bopenedMs\x12\x1b\n" +
-	"\tclosed_ms\x18\b \x01(\x03R\bclosedMs\x12\x14\n" +
-	"\x05round\x18\t \x01(\rR\x05round\x12&\n" +
-	"\x04roll\x18\n" +
-	" \x03(\v2\x12.maille.meet.VoterR\x04roll\x12\x1d\n" +
-	"\n" +
-	"public_key\x18\v \x01(\fR\tpublicKey\x12\x16\n" +
-	"\x06counts\x18\f \x03(\rR\x06counts\x120\n" +
-	"\breceipts\x18\r \x03(\v2\x14.maille.meet.ReceiptR\breceipts\",\n" +
-	"\x04Kind\x12\t\n" +
-	"\x05QUICK\x10\x00\x12\r\n" +
-	"\tROLL_CALL\x10\x01\x12\n" +
-	"\n" +
-	"\x06SECRET\x10\x02\"5\n" +
-	"\x05State\x12\t\n" +
-	"\x05DRAFT\x10\x00\x12\b\n" +
-	"\x04OPEN\x10\x01\x12\v\n" +
-	"\aCLOSING\x10\x02\x12\n" +
-	"\n" +
-	"\x06CLOSED\x10\x03\"\x92\x01\n" +
-	"\x05Voter\x12\x16\n" +
-	"\x06person\x18\x01 \x01(\tR\x06person\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04user\x18\x03 \x01(\tR\x04user\x12\x1b\n" +
-	"\tproxy_for\x18\x04 \x01(\tR\bproxyFor\x12\x14\n" +
-	"\x05voted\x18\x05 \x01(\bR\x05voted\x12\x16\n" +
-	"\x06choice\x18\x06 \x01(\rR\x06choice\"5\n" +
-	"\aReceipt\x12\x12\n" +
-	"\x04code\x18\x01 \x01(\tR\x04code\x12\x16\n" +
-	"\x06choice\x18\x02 \x01(\rR\x06choice\"R\n" +
-	"\x06Ballot\x12\x18\n" +
-	"\aattempt\x18\x01 \x01(\fR\aattempt\x12\x16\n" +
-	"\x06choice\x18\x02 \x01(\rR\x06choice\x12\x16\n" +
-	"\x06sealed\x18\x03 \x01(\fR\x06sealed\"~\n" +
-	"\tBallotKey\x12\x12\n" +
-	"\x04poll\x18\x01 \x01(\tR\x04poll\x12\x1d\n" +
-	"\n" +
-	"public_key\x18\x02 \x01(\fR\tpublicKey\x12\x1f\n" +
-	"\vprivate_key\x18\x03 \x01(\fR\n" +
-	"privateKey\x12\x1d\n" +
-	"\n" +
-	"created_ms\x18\x04 \x01(\x03R\tcreatedMs*C\n" +
+	"arrived_ms\x18\x03 \x01(\x03R\tarrivedMs*C\n" +
 	"\x06Access\x12\x10\n" +
 	"\fWAITING_ROOM\x10\x00\x12\b\n" +
 	"\x04LINK\x10\x01\x12\r\n" +
@@ -1964,50 +1439,41 @@ func file_meet_meet_proto_rawDescGZIP() []byte {
 	return file_meet_meet_proto_rawDescData
 }
 
-var file_meet_meet_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_meet_meet_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_meet_meet_proto_goTypes = []any{
 	(Access)(0),         // 0: maille.meet.Access
-	(Poll_Kind)(0),      // 1: maille.meet.Poll.Kind
-	(Poll_State)(0),     // 2: maille.meet.Poll.State
-	(*Shard)(nil),       // 3: maille.meet.Shard
-	(*Meeting)(nil),     // 4: maille.meet.Meeting
-	(*Schedule)(nil),    // 5: maille.meet.Schedule
-	(*ChatMessage)(nil), // 6: maille.meet.ChatMessage
-	(*Stay)(nil),        // 7: maille.meet.Stay
-	(*Visit)(nil),       // 8: maille.meet.Visit
-	(*Heartbeat)(nil),   // 9: maille.meet.Heartbeat
-	(*Share)(nil),       // 10: maille.meet.Share
-	(*User)(nil),        // 11: maille.meet.User
-	(*Decision)(nil),    // 12: maille.meet.Decision
-	(*Knock)(nil),       // 13: maille.meet.Knock
-	(*Group)(nil),       // 14: maille.meet.Group
-	(*Groups)(nil),      // 15: maille.meet.Groups
-	(*Move)(nil),        // 16: maille.meet.Move
-	(*Poll)(nil),        // 17: maille.meet.Poll
-	(*Voter)(nil),       // 18: maille.meet.Voter
-	(*Receipt)(nil),     // 19: maille.meet.Receipt
-	(*Ballot)(nil),      // 20: maille.meet.Ballot
-	(*BallotKey)(nil),   // 21: maille.meet.BallotKey
-	nil,                 // 22: maille.meet.Shard.DeletedEntry
-	nil,                 // 23: maille.meet.Groups.MembersEntry
+	(*Shard)(nil),       // 1: maille.meet.Shard
+	(*Meeting)(nil),     // 2: maille.meet.Meeting
+	(*Schedule)(nil),    // 3: maille.meet.Schedule
+	(*ChatMessage)(nil), // 4: maille.meet.ChatMessage
+	(*Stay)(nil),        // 5: maille.meet.Stay
+	(*Visit)(nil),       // 6: maille.meet.Visit
+	(*Heartbeat)(nil),   // 7: maille.meet.Heartbeat
+	(*Share)(nil),       // 8: maille.meet.Share
+	(*User)(nil),        // 9: maille.meet.User
+	(*Decision)(nil),    // 10: maille.meet.Decision
+	(*Knock)(nil),       // 11: maille.meet.Knock
+	(*Group)(nil),       // 12: maille.meet.Group
+	(*Groups)(nil),      // 13: maille.meet.Groups
+	(*Move)(nil),        // 14: maille.meet.Move
+	nil,                 // 15: maille.meet.Shard.DeletedEntry
+	nil,                 // 16: maille.meet.Groups.MembersEntry
+	nil,                 // 17: maille.meet.Groups.PartiesEntry
 }
 var file_meet_meet_proto_depIdxs = []int32{
-	4,  // 0: maille.meet.Shard.meetings:type_name -> maille.meet.Meeting
-	22, // 1: maille.meet.Shard.deleted:type_name -> maille.meet.Shard.DeletedEntry
+	2,  // 0: maille.meet.Shard.meetings:type_name -> maille.meet.Meeting
+	15, // 1: maille.meet.Shard.deleted:type_name -> maille.meet.Shard.DeletedEntry
 	0,  // 2: maille.meet.Meeting.access:type_name -> maille.meet.Access
-	5,  // 3: maille.meet.Meeting.schedule:type_name -> maille.meet.Schedule
-	14, // 4: maille.meet.Groups.groups:type_name -> maille.meet.Group
-	23, // 5: maille.meet.Groups.members:type_name -> maille.meet.Groups.MembersEntry
-	1,  // 6: maille.meet.Poll.kind:type_name -> maille.meet.Poll.Kind
-	2,  // 7: maille.meet.Poll.state:type_name -> maille.meet.Poll.State
-	18, // 8: maille.meet.Poll.roll:type_name -> maille.meet.Voter
-	19, // 9: maille.meet.Poll.receipts:type_name -> maille.meet.Receipt
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	3,  // 3: maille.meet.Meeting.schedule:type_name -> maille.meet.Schedule
+	12, // 4: maille.meet.Groups.groups:type_name -> maille.meet.Group
+	16, // 5: maille.meet.Groups.members:type_name -> maille.meet.Groups.MembersEntry
+	17, // 6: maille.meet.Groups.parties:type_name -> maille.meet.Groups.PartiesEntry
+	7,  // [7:7] is the sub-list for method output_type
+	7,  // [7:7] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_meet_meet_proto_init() }
@@ -2020,8 +1486,8 @@ func file_meet_meet_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_meet_meet_proto_rawDesc), len(file_meet_meet_proto_rawDesc)),
-			NumEnums:      3,
-			NumMessages:   21,
+			NumEnums:      1,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

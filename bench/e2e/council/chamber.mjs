@@ -16,6 +16,9 @@ const CALL_SECONDS = 900;
 /** In ms. */
 const KEY_INTERVAL = 250;
 
+/** The operator's streaming server is in Paris, because the browsers' sites are behind NATs. */
+export const streamServerOf = (sites) => `rtmp://${sites.paris.ipv4}:1935/live`;
+
 /** Starts the nodes, and lets the chair open the settings. The chair's node is the Raft leader. */
 export async function openChamber(ctx, locale) {
   need("baresip", "baresip-core");
@@ -23,7 +26,7 @@ export async function openChamber(ctx, locale) {
     regions: REGIONS, clientSites: ["chromium", "firefox"], chromiumFlags: [await breathlessMicrophone(ctx.out)],
     pathOf: (_, to) => ({ rtt: REGIONS.includes(to) ? 10 : 40 }),
     settings: ({ sites }, region) => ({
-      meetings: { enabled: true, dial_in_number: DIAL_IN },
+      meetings: { enabled: true, dial_in_number: DIAL_IN, stream_servers: [streamServerOf(sites)] },
       sip: { port: 5060, media_ports: "20000-23999", trunks: [{ name: "pbx", addresses: [sites[region].ipv4] }] },
     }),
   });
@@ -45,7 +48,7 @@ export async function openChamber(ctx, locale) {
 }
 
 /** Asks to join as the page does, and returns the response. */
-async function knock({ deployment, meeting }, region, route, name) {
+export async function knock({ deployment, meeting }, region, route, name) {
   const [, , id, link] = meeting.guest.split("/");
   const url = `${deployment.served.nodes[region].http}/m/api/meetings/${id}/${route}`;
   return (await fetch(url, { method: "POST", body: JSON.stringify({ link, name }) })).json();
@@ -57,6 +60,15 @@ export async function dialKeys(phone, keys) {
     await sleep(KEY_INTERVAL);
     phone.press(key);
   }
+}
+
+/** Adds a caller to the chamber. */
+export async function callIn(ctx, chamber) {
+  const { deployment: { network }, third } = chamber;
+  const options = { sentence: SENTENCE, codec: "PCMA/8000/1", seconds: CALL_SECONDS, network, site: third };
+  chamber.phone = await Baresip.open(ctx, "0199001234", options);
+  await chamber.phone.dial(`sip:${DIAL_IN}@${network.sites[third].ipv4}:5060`);
+  await dialKeys(chamber.phone, (await knock(chamber, third, "open")).dial_in.pin);
 }
 
 /** Adds everyone to the chamber, by their roles. */
@@ -71,11 +83,7 @@ export async function convene(ctx, chamber) {
   chamber.application = ctx.people.Application = new Person(view, { name: "Application", region: second, url });
   await chamber.application.join((await knock(chamber, second, "join", "Application")).token, { publish: false });
 
-  const { network } = deployment;
-  const options = { sentence: SENTENCE, codec: "PCMA/8000/1", seconds: CALL_SECONDS, network, site: third };
-  chamber.phone = await Baresip.open(ctx, "0199001234", options);
-  await chamber.phone.dial(`sip:${DIAL_IN}@${network.sites[third].ipv4}:5060`);
-  await dialKeys(chamber.phone, (await knock(chamber, third, "open")).dial_in.pin);
+  await callIn(ctx, chamber);
   await until("the caller is in the meeting", 15, async () => (await namesSeenBy(chamber.chair)).length === 5);
 }
 

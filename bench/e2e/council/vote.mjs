@@ -8,7 +8,7 @@ import { need } from "../lib/program.mjs";
 import { shows } from "../workday/office.mjs";
 
 /** Casts the first blank ballot on a page, in either browser. */
-async function cast(page, choice) {
+export async function cast(page, choice) {
   await shows(page, "#poll-show");
   await page.click("#poll-show");
   await page.click(`#polls form [value="${choice}"]`);
@@ -48,9 +48,12 @@ export async function vote({ chamber }) {
 
   await guest.press("#poll-show");
   await guest.check("ballots", "#polls form");
+  const placeOfProxy = () => guest.page.locator("#polls form .cast").last().evaluate((e) => e.offsetTop);
+  const place = await placeOfProxy();
   await guest.press("#polls form:first-child [value='0']", "Space");
   await guest.press("#polls form:first-child .cast");
-  await guest.sees("#poll-status", /[A-Z2-7]{12}/);
+  await guest.check("one-ballot-cast", ".own-receipts");
+  assert(await placeOfProxy() === place, "the proxy's form has moved");
 
   await deployment.served.crash(leader);
   await cast(firefox.view.page, 1);
@@ -58,15 +61,20 @@ export async function vote({ chamber }) {
   await guest.press("#polls form .cast");
   await host.page.check("#polls form [value='2']");
   await host.press("#polls form .cast");
-  await host.sees("#poll-status", /[A-Z2-7]{12}/);
+  await host.sees(".own-receipts");
   phone.press("1");
   await host.sees("#poll-turnout", /5\D+6/);
   assert(await countsOn(host.page) === "", "the chair sees a result before the closing");
   await host.press("#poll-close");
+  await host.check("early-close", "#consequence", /5\D+6/);
+  await host.press("#early-close");
 
-  await guest.press("#polls summary");
-  const receipts = (await guest.page.textContent("#poll-status")).match(/[A-Z2-7]{12}/g);
-  await guest.check("result", "#polls .listing ul:last-child", receipts[1]);
+  await guest.press("#polls .current .lists summary");
+  const receipts = await guest.page.locator(".own-receipts code").allTextContents();
+  await guest.check("result", "#polls .receipts", receipts[1]);
+  await shows(firefox.view.page, ".verification:not(.alert):not(:empty)");
+  await host.sees(".verification:not(.alert)", /\w/);
+  assert(!/[A-Z2-7]{12}/.test(await host.page.innerText("#polls")), "the chair's screen shows her receipt");
   await shows(firefox.view.page, "#polls .tally");
   for (const { page } of [host, guest, firefox.view]) {
     assert(await countsOn(page) === "3,1,1", `the vote gives ${await countsOn(page)}`);
@@ -74,18 +82,25 @@ export async function vote({ chamber }) {
   chamber.receipts = receipts;
 }
 
-export async function download({ chamber }) {
+/** Saves the results from the settings, and returns the file as LibreOffice converts it to a format. */
+export async function convertResults(user, out, extension, format) {
   need("soffice", "libreoffice-writer-nogui");
-  const user = await chamber.openSettings(chamber.second), { out } = chamber.deployment;
+  const [saved] = await Promise.all([user.page.waitForEvent("download"), user.press(`#polls-${extension}`)]);
+  const file = path.join(out, `results.${extension}`);
+  await saved.saveAs(file);
+  const separated = extension === "csv" ? ["--infilter=CSV:44/59,34,76"] : []; // comma or semicolon, quotes, UTF-8
+  const profile = `-env:UserInstallation=file://${path.resolve(out, "office")}`;
+  await promisify(execFile)("soffice", [profile, ...separated, "--convert-to", format, "--outdir", out, file]);
+  return readFile(path.join(out, `results.${format.split(":")[0]}`), "utf8");
+}
+
+export const AS_TEXT = "txt:Text (encoded):UTF8";
+
+export async function download({ chamber }) {
+  const user = await chamber.openSettings(chamber.second);
   await user.check("results", ".tally");
-  for (const [extension, format] of [["odt", "txt:Text (encoded):UTF8"], ["csv", "html"]]) {
-    const [saved] = await Promise.all([user.page.waitForEvent("download"), user.press(`#polls-${extension}`)]);
-    const file = path.join(out, `results.${extension}`);
-    await saved.saveAs(file);
-    const separated = extension === "csv" ? ["--infilter=CSV:44/59,34,76"] : []; // comma or semicolon, quotes, UTF-8
-    const profile = `-env:UserInstallation=file://${path.resolve(out, "office")}`;
-    await promisify(execFile)("soffice", [profile, ...separated, "--convert-to", format, "--outdir", out, file]);
-    const text = await readFile(path.join(out, `results.${format.split(":")[0]}`), "utf8");
+  for (const [extension, format] of [["odt", AS_TEXT], ["csv", "html"]]) {
+    const text = await convertResults(user, chamber.deployment.out, extension, format);
     for (const wanted of ["=Adopt the", "Absent", ...chamber.receipts]) {
       assert(text.includes(wanted), `LibreOffice does not show "${wanted}" in the ${extension} file`);
     }

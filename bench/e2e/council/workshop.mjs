@@ -20,6 +20,12 @@ export async function prepare({ chamber }) {
   await user.page.close();
 }
 
+/** Selects people in the assignment, and moves them to a group by its number. */
+async function send(user, names, group) {
+  for (const name of names) await user.press(`#assignment .person:has-text("${name}")`);
+  await user.press(`#assignment .room:nth-child(${group + 1}) .move`);
+}
+
 export async function split(ctx) {
   const { chamber } = ctx;
   await convene(ctx, chamber);
@@ -30,11 +36,13 @@ export async function split(ctx) {
   const user = chamber.keyboard(chair.view);
   await user.press("#groups-toggle");
   await user.type("#groups-minutes", "10");
-  for (const [name, index] of [["Member", 1], ["Firefox", 1], ["Application", 2], ["Phone", 2]]) {
-    await user.page.locator("#groups label", { hasText: name }).locator("select").selectOption({ index });
-  }
   await user.check("planner", "#groups-open");
-  await user.press("#groups-open");
+  await user.press("#groups-assign");
+  await send(user, ["Member", "Firefox"], 1);
+  await send(user, ["Phone"], 2);
+  await user.page.dragAndDrop('#assignment .person:has-text("Application")', "#assignment .room:last-child");
+  await user.check("assignment", "#assignment .room");
+  await user.press("#assignment-open");
   await all([meets(member, "Firefox"), meets(firefox, "Member"), meets(chair)]);
   await until("livekit-client is with the caller", 15, () => application.do(5, ({ room }) =>
     room.name.includes("-group-") && room.remoteParticipants.size === 1));
@@ -53,19 +61,20 @@ export async function supervise({ chamber }) {
   await guest.press("#groups-ask");
   await dialKeys(phone, "*0");
   await host.sees("#groups-help", /Budget.*2/);
-  await host.type("#groups-text", "<u>Five</u> more minutes");
+  await host.type("#groups-text", "<u>Five</u> more minutes: https://example.org/brief");
   await host.press("#groups-send");
-  await shows(firefox.view.page, "#groups-message", "more minutes");
+  await shows(firefox.view.page, "#notice", "more minutes");
   await guest.check("in-group", "#groups-timer", "9:");
-  await host.check("board", "#groups .move");
+  await host.check("board", "#groups .occupants li");
 
   await host.press("#groups-visit");
   await meets(member, "Chair", "Firefox");
-  await host.press("#groups li:has-text('Phone') .move");
-  await host.page.selectOption("#groups-destination", { index: 1 });
-  await host.check("move", "dialog[open]");
-  await host.press("#groups-move");
+  await host.press("#groups-assign");
+  await send(host, ["Phone"], 1);
   await meets(firefox, "Chair", "Member", "Phone");
+  await host.press("#assignment-add");
+  await host.check("move", "#assignment .room:nth-child(4)");
+  await host.escapeTo("#groups-assign");
 
   await host.press("#groups-end");
   await meets(member, "Application", "Chair", "Firefox", "Phone");
@@ -74,6 +83,35 @@ export async function supervise({ chamber }) {
     const text = await member.view.page.textContent("#messages");
     return text.includes("for the main room") && !text.includes("for the group") || text;
   });
+  await guest.press("#chat-toggle");
+  await guest.press("#debrief summary");
+  await guest.sees("#messages a[href='https://example.org/brief']");
+  await guest.check("debrief", "#debrief .kept", "for the group");
+  await guest.press("#chat-close");
+}
+
+export async function reopen({ chamber }) {
+  const { chair, member, firefox, keyboard, enter, second, context } = chamber;
+  const host = keyboard(chair.view), guest = keyboard(member.view);
+  await host.press("#groups-reopen");
+  await meets(firefox, "Member", "Phone");
+  await host.press("#groups-return", "Space");
+  await guest.check("may-return", "#groups-leave");
+  await guest.press("#groups-leave");
+  await meets(member, "Chair");
+  await guest.press("#groups-back");
+  await host.press("#groups .part:nth-child(2) .enter");
+  await meets(firefox, "Chair", "Member", "Phone");
+
+  await host.press("#groups-close");
+  const late = await enter("Late", { region: second, context });
+  await host.check("latecomer", "#groups-help", "Late");
+  await host.press("#groups-visit");
+  await meets(late, "Chair");
+  await late.view.page.click("#leave");
+  await host.press("#groups-list");
+  await host.press("#groups-end");
+  await meets(member, "Application", "Chair", "Firefox", "Phone");
 }
 
 export async function choose({ chamber }) {

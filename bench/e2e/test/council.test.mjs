@@ -1,103 +1,28 @@
-// The state of the page's groups and votes.
+// The state of the page's polls, votes and councils.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ApiError } from "../../../node/meet/page/client/api.js";
-import { Countdown } from "../../../node/meet/page/state/groups/countdown.js";
-import { Groups } from "../../../node/meet/page/state/groups/groups.js";
-import { MAIN_ROOM, assign, groupOf } from "../../../node/meet/page/state/groups/layout.js";
-import { Planner, assignable, setCount, setMode, setPeople } from "../../../node/meet/page/state/groups/planner.js";
+import { Council } from "../../../node/meet/page/state/council/council.js";
+import { describeMember, possibleHolders, warningsOf } from "../../../node/meet/page/state/council/describe.js";
+import { csv } from "../../../node/meet/page/state/csv.js";
+import { formatList } from "../../../node/meet/page/state/namelist.js";
 import { Ballots } from "../../../node/meet/page/state/polls/ballots.js";
 import { Draft } from "../../../node/meet/page/state/polls/draft.js";
 import { Electorate, setVoter } from "../../../node/meet/page/state/polls/electorate.js";
 import { Polls } from "../../../node/meet/page/state/polls/polls.js";
+import { receiptOf } from "../../../node/meet/page/state/polls/receipts.js";
+import { Recorder } from "../../../node/meet/page/state/polls/recorder.js";
+import { keyOf } from "../../../node/meet/page/state/polls/results.js";
+import { Terms } from "../../../node/meet/page/state/polls/terms.js";
 import { t as text } from "../../../node/web/page/i18n.js";
 import { closePanel, openPanel } from "../../../node/web/page/state/panels.js";
-import { role, startCall } from "./meetcall.mjs";
-
-const guests = (count) => Array.from({ length: count }, (_, i) => ({ id: `guest-${i}`, role: "guest" }));
-const sizesOf = (planner) => planner.request.groups.map(({ members }) => members.length);
-
-test("random groups are even and have no host, and a latecomer moves nobody", () => {
-  const planner = new Planner(undefined, () => 0.5);
-  const seats = () => guests(7).map(({ id }) => groupOf(planner.state, id));
-  planner.update(setPeople, [{ id: "host-x", role: "host" }, { id: "", role: "" }, ...guests(7)]);
-  for (const typed of ["3", "", "51", "1.5"]) planner.update(setCount, typed);
-  assert.deepEqual(sizesOf(planner), [3, 2, 2]);
-  const before = seats();
-  planner.update(setPeople, guests(8));
-  assert.deepEqual([sizesOf(planner), seats()], [[3, 3, 2], before]);
-});
-
-test("assigning by hand starts from the random groups, and a free choice only lists callers", () => {
-  const planner = new Planner(undefined, () => 0), caller = { id: "phone-x", role: "phone" };
-  planner.update(setPeople, [...guests(3), caller]);
-  planner.update(setMode, "hand");
-  planner.update(assign, "guest-0", MAIN_ROOM);
-  assert.deepEqual(sizesOf(planner), [1, 2]);
-  planner.update(setMode, "choose");
-  assert.deepEqual([sizesOf(planner), assignable(planner.state), planner.request.choose], [[0, 0], [caller], true]);
-});
-
-test("a plan's member keeps their group as a host, until that group goes", () => {
-  const planner = new Planner({ groups: [{ name: "A", members: [] }, { name: "B", members: [{ id: "user-x" }] }] });
-  assert.equal(groupOf(planner.state, "host-x"), 1);
-  planner.update(setCount, "1");
-  assert.equal(groupOf(planner.state, "host-x"), MAIN_ROOM);
-  assert.deepEqual(planner.request.groups, [{ name: "A", members: [] }]);
-});
-
-test("the countdown warns once, and again after an extension", async (t) => {
-  const { clock, pass } = startCall(t), warnings = [];
-  const countdown = new Countdown(() => warnings.push(clock.now), () => clock.now);
-  countdown.reset(61_500);
-  await pass(2000);
-  countdown.reset(59_500);
-  assert.equal(countdown.state.seconds, 60);
-  countdown.reset(61_000);
-  await pass(70_000);
-  assert.deepEqual([warnings, countdown.state.seconds], [[1500, 3000], 0]);
-});
-
-test("a host gets a planner while the panel is open, and hears each call for help once", async (t) => {
-  const { call, client, pass, takeTones } = startCall(t, role("host"));
-  const overview = client.routes["/groups"] = { groups: [], own: "", left_ms: 0 };
-  client.routes["/groups?people"] = () => ({ ...overview, people: guests(2) });
-  const groups = new Groups(client, call);
-  await pass();
-  assert.equal(groups.state.planner, undefined);
-  call.update(openPanel, "groups");
-  await pass(100);
-  assert.deepEqual(sizesOf(groups.state.planner), [1, 1]);
-  overview.groups = [{ id: "a", name: "A", help: true }];
-  await pass(6000);
-  assert.deepEqual([groups.state.planner, takeTones()], [undefined, ["knock"]]);
-});
-
-test("when the groups close, a participant loses their panel and the hosts' message", async (t) => {
-  const { call, client, pass, takeTones } = startCall(t);
-  const overview = client.routes["/groups"] = { groups: [{ id: "a", name: "A", help: true }], own: "a", left_ms: 0 };
-  const groups = new Groups(client, call);
-  await pass();
-  call.update(openPanel, "groups");
-  groups.announced({ from: "Ada", text: "Five minutes" });
-  assert.match(groups.state.message, /Five minutes/);
-  assert.deepEqual([call.state.panel, takeTones()], ["groups", ["message"]]);
-  overview.groups = [];
-  groups.announced({});
-  await pass(100);
-  assert.deepEqual([call.state.panel, groups.state.message, call.notices], ["", "", [text("groupsOver")]]);
-});
+import { fakeMemory, startCall } from "./meetcall.mjs";
 
 const VOTE = {
   id: "v", kind: "secret", question: "Q", state: "open", opened: "2026-01-01T10:00:00Z", ballots: [{ number: 3 }],
 };
 
-function fakeMemory() {
-  const stored = new Map();
-  return { get: (key) => stored.get(key) ?? null, set: (key, value) => stored.set(key, value) };
-}
-
-test("an unconfirmed ballot is repeated unchanged, also after a reload, and its choice is then forgotten", async () => {
+test("an unconfirmed ballot is repeated unchanged, also after a reload, and gets the page's own receipt", async () => {
   const memory = fakeMemory(), sent = [], [ballot] = VOTE.ballots;
   const answers = [new ApiError("unavailable"), new ApiError("unreachable"), { receipt: "R" }];
   const post = async (_, body) => {
@@ -112,7 +37,8 @@ test("an unconfirmed ballot is repeated unchanged, also after a reload, and its 
   const last = new Ballots(post, memory);
   await last.settle(VOTE);
   assert.deepEqual(sent, Array(3).fill({ number: 3, choice: 1, nonce: sent[0].nonce }));
-  assert.deepEqual(last.of(VOTE), [{ number: 3, state: "counted", receipt: "R" }]);
+  assert.deepEqual(last.of(VOTE),
+    [{ number: 3, state: "counted", receipt: await receiptOf(sent[0].nonce), choice: 1 }]);
   assert.equal(memory.get(`ballots.v.${VOTE.opened}`), JSON.stringify(last.of(VOTE)), "earlier releases use this key");
 });
 
@@ -129,7 +55,7 @@ test("each ballot is blank or has a line that says what became of it", async () 
 async function startPolls(t) {
   const world = startCall(t), polls = new Polls(world.client, world.call);
   async function publish(current) {
-    world.client.routes["/polls"] = { current };
+    Object.assign(world.client.routes, { "/polls": { current }, "/polls?all": { current }, "/polls/v": current });
     polls.announced();
     await world.pass(100);
   }
@@ -146,9 +72,11 @@ test("a vote's notice follows the user's ballot, which is retried until it is co
   await polls.cast(VOTE, VOTE.ballots[0], 0);
   assert.equal(polls.notice.text, text("voteUnconfirmed"));
   client.routes["/polls/v/ballot"] = { receipt: "R" };
+  t.mock.method(crypto.subtle, "digest", async () => new ArrayBuffer(32)); // the real one needs real time
   await pass(2000);
   assert.equal(polls.notice, undefined);
-  await publish({ ...VOTE, state: "closed" });
+  const receipts = polls.ballots.receipts(VOTE);
+  await publish({ ...VOTE, state: "closed", receipts, counts: [1, 0, 0] });
   assert.equal(polls.notice.text, text("pollHasResult", question));
   await pass(30_000);
   assert.deepEqual([polls.notice, takeTones()], [undefined, []]);
@@ -190,4 +118,103 @@ test("a quick poll needs two to nine choices, and a vote has none", () => {
   for (const invalid of [["a"], Array(10).fill("a"), ["a", "b".repeat(101)]]) {
     assert.equal(choicesOf("quick", ...invalid), undefined);
   }
+});
+
+test("a receipt is the server's", async () => {
+  assert.equal(await receiptOf("a nonce of twenty characters"), "EV2R7AH3XJWD"); // see TestReceipt in Go
+});
+
+test("a refused ballot can be cast again, with another choice", async () => {
+  const sent = [], answers = [new ApiError("held"), null];
+  const ballots = new Ballots(async (_, body) => {
+    sent.push(body.choice);
+    if (answers[0]) throw answers.shift();
+  }, fakeMemory());
+  await ballots.cast(VOTE, VOTE.ballots[0], 0);
+  assert.deepEqual([ballots.describe(VOTE), ballots.blank(VOTE)], [[text("voteRefused")], VOTE.ballots]);
+  await ballots.cast(VOTE, VOTE.ballots[0], 1);
+  assert.deepEqual([sent, ballots.describe(VOTE), ballots.blank(VOTE)], [[0, 1], [text("voteCounted")], []]);
+});
+
+for (const [fraud, resultOf] of Object.entries({
+  none: (code) => ({ counts: [0, 1, 0], receipts: [{ code, choice: 1 }] }),
+  "a changed choice": (code) => ({ counts: [1, 0, 0], receipts: [{ code }] }),
+  "another voter's receipt": () => ({ counts: [0, 1, 0], receipts: [{ code: "R", choice: 1 }] }),
+  "wrong totals": (code) => ({ counts: [1, 0, 0], receipts: [{ code, choice: 1 }] }),
+})) {
+  test(`the page checks its secret ballot, also after the next vote has opened: ${fraud}`, async (t) => {
+    const { call, client, polls, pass } = await startPolls(t), closed = { ...VOTE, state: "closed" };
+    client.routes["/polls/v/ballot"] = async ({ nonce }) => {
+      client.routes["/polls/v"] = { ...closed, ...resultOf(await receiptOf(nonce)) };
+      return { receipt: "R" };
+    };
+    await polls.cast(VOTE, VOTE.ballots[0], 1);
+    client.routes["/polls?all"] = { current: { ...VOTE, id: "next", opened: "2026-01-01T11:00:00Z" },
+      others: [closed] };
+    call.update(openPanel, "polls");
+    await pass(100);
+    assert.deepEqual([polls.agenda.state.polls.map(keyOf), polls.verified(closed)], [[keyOf(VOTE)], fraud === "none"]);
+  });
+}
+
+test("a secret vote only closes without a warning if the server has all its ballots", async (t) => {
+  const { client, polls } = await startPolls(t), shown = { ...VOTE, turnout: 1, electorate: 4 };
+  client.routes["/polls?all"] = { current: { ...shown, turnout: 3 } };
+  assert.deepEqual([(await polls.agenda.closeIfSafe(shown)).turnout, client.takePosts()], [3, []]);
+  client.routes["/polls?all"].current.turnout = 4;
+  assert.deepEqual([await polls.agenda.closeIfSafe(shown), client.takePosts()], [undefined, [["/polls/v/close", {}]]]);
+});
+
+test("a poll that is opened in a group stays there by default, unless an older node would not keep it there", () => {
+  const termsOf = (kind, place, upgraded = true) => {
+    const terms = new Terms({ kind }, place, upgraded);
+    return [terms.state.audience, terms.audiences.join()];
+  };
+  assert.deepEqual(termsOf("secret", { groupsOpen: true, inGroup: true }), ["room", "everyone,room,voters"]);
+  assert.deepEqual(termsOf("quick", { groupsOpen: true }), ["everyone", "everyone,room"]);
+  assert.deepEqual(termsOf("secret", { groupsOpen: true, inGroup: true }, false), ["everyone", "everyone"]);
+});
+
+test("the clerk's votes are those of members in the room who have not voted", () => {
+  const roll = [0, 1, 2, 3].map((number) => ({ number, in_room: number > 0, voted: false }));
+  const vote = { kind: "roll_call", state: "open", roll }, recorder = new Recorder();
+  recorder.toggle(roll[1], 1);
+  recorder.toggle(roll[2], 2);
+  recorder.toggle(roll[2], 2);
+  recorder.fill(vote, 0);
+  roll[3].voted = true;
+  assert.deepEqual(recorder.request(vote).ballots, [{ number: 1, choice: 1 }, { number: 2, choice: 0 }]);
+  assert.deepEqual(recorder.request({ ...vote, kind: "secret" }).ballots, []);
+});
+
+test("a vote of the members expects the ballots that the board shows", async (t) => {
+  const { client } = startCall(t), members = [
+    { id: 1, name: "Ada", status: "present", in_room: true },
+    { id: 2, name: "Bob", status: "represented", holder: 1 },
+    { id: 3, name: "Cy", status: "absent", holder: 2, obstacle: "holder_absent" },
+    { id: 4, name: "Di", status: "present", participant: { name: "Di" } },
+  ];
+  const sitting = { members, rules: { proxies_per_holder: 1 }, attendance: { quorate: true } };
+  const council = new Council(client, sitting);
+  client.routes["/council?not_taking_part=4"] = new ApiError("unavailable");
+  await council.setTakingPart(members[3], false);
+  assert.deepEqual([council.roll, council.state.stale],
+    [{ members: true, not_taking_part: [4], expected: [1, 2] }, true]);
+  assert.equal(describeMember(council, members[2]), text("obstacle_holder_absent", { name: "Bob" }));
+  assert.deepEqual(possibleHolders(council, members[1]).map(({ id }) => id), [1, 3, 4]);
+  assert.deepEqual([warningsOf(council, false), warningsOf(council, true)], [[], [text("secretInRoom", { n: 1 })]]);
+});
+
+test("a list is written as the server reads it back", () => {
+  const people = [{ name: "Le Gall, Anne Marie" }, { name: "Ada", address: "a@x.fr" }];
+  assert.equal(formatList(people), '"Le Gall, Anne Marie"\nAda <a@x.fr>');
+});
+
+test("no cell of a CSV file starts a formula, whichever separator the spreadsheet expects", () => {
+  const cells = ["a;=1+1;", "b,+cmd", 'c;"@x', "d; -1", "=e", "Jean-Luc, maire"];
+  for (const written of [",", ";"]) {
+    const read = csv([cells], written).slice(1).split(/[,;]/).map((cell) => cell.replace(/^[ "]+/, ""));
+    assert.deepEqual(read.filter((cell) => /^[=+\-@]/.test(cell)), []);
+  }
+  assert.match(csv([cells], ","), /"Jean-Luc, maire"/);
 });

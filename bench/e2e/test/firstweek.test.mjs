@@ -1,7 +1,8 @@
 // The pure parts of links, attendance, the connection test and the muted hint.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { attendanceRows, csv } from "../../../node/meet/page/state/attendancefile.js";
+import { attendanceRows } from "../../../node/meet/page/state/attendancefile.js";
+import { csv } from "../../../node/meet/page/state/csv.js";
 import { diagnose } from "../../../node/meet/page/state/diagnosis.js";
 import { repair } from "../../../node/meet/page/client/links.js";
 import { isSpeech } from "../../../node/web/page/media/mutedspeech.js";

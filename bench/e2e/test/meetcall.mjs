@@ -60,3 +60,9 @@ export function startCall(t, self = {}, others = undefined) {
     },
   };
 }
+
+/** Stands for the tab's storage. */
+export function fakeMemory() {
+  const stored = new Map();
+  return { get: (key) => stored.get(key) ?? null, set: (key, value) => stored.set(key, value) };
+}

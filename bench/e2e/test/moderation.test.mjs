@@ -217,3 +217,25 @@ test("the last host is asked before they abandon anything", async (t) => {
   call.change("ada", role("cohost"));
   assert.equal(moderation.abandonedByLeaving(false), undefined);
 });
+
+test("hosts are warned of a stream that fails, or that continues in a closed session", async (t) => {
+  const { call, client, status, moderation, pass } = await startModeration(t);
+  const warningAfter = async (changes) => {
+    Object.assign(status, changes);
+    await pass(2000);
+    return moderation.streamWarning;
+  };
+  call.report({ recording: true });
+  assert.equal(await warningAfter({ stream: { id: "s", state: "live" }, recording: false }), "");
+  client.takePosts();
+  await moderation.toggleRecording();
+  assert.deepEqual(client.takePosts(), [["/recording/start", {}]], "a stream is no recording");
+  call.report({ name: "meeting-1-group-a", recording: false });
+  assert.equal(moderation.abandonedByLeaving(true).storing, true, "the stream outlasts a host who leaves from a group");
+  assert.equal(await warningAfter({ locked: true }), "streamContinues");
+  assert.equal(await warningAfter({ locked: false, waiting: [ADA] }), "");
+  assert.equal(await warningAfter({ waiting: [HELD] }), "streamContinues");
+  assert.equal(await warningAfter({ stream: { id: "s", state: "failed" } }), "streamFailed");
+  moderation.dismissStreamFailure();
+  assert.equal(moderation.streamWarning, "");
+});

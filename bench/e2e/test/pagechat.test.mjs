@@ -75,6 +75,7 @@ test("only the server deletes a message, which takes its notice along and does n
   assert.equal(lines().length, 1);
   receive("", deletion);
   call.update(mergeHistory, { messages: [{ id: "1", identity: "ada", text: "An insult", sent_ms: EPOCH }] });
+  hear("ada", "1", "An insult"); // its sender repeats it after a failover
   assert.deepEqual([lines(), call.notices, call.state.chat.unread], [[], [], []]);
 });
 

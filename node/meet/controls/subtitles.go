@@ -19,6 +19,10 @@ func (s *Service) startSubtitles(c *webapi.Call) (any, error) {
 	if err := c.Decode(&q); err != nil {
 		return nil, err
 	}
+	if q.Language == "" && c.Here != c.Room { // a group speaks the language that the hosts have set for the meeting
+		main, _ := s.opts.Transcriber.Requested(c.Room)
+		q.Language = main.Language
+	}
 	return nil, transcriptionError(s.opts.Transcriber.Subtitles(c.Ctx, c.Here, q.Language))
 }
 

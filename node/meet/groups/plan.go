@@ -2,12 +2,11 @@ package groups
 
 import (
 	"cmp"
-	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
 	"maille/node/meet/credentials"
+	"maille/node/meet/names"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
 	meetpb "maille/proto/meet"
@@ -19,11 +18,16 @@ type layout struct {
 		Name string
 		// Members has addresses in a plan, and attendees when the groups open.
 		Members []string
+		// List has the members of a plan as they were pasted. It replaces Members, which pages also send for v1.3.0.
+		List string
 	}
-	Choose  bool
-	Minutes uint32
-	// Nonce makes a retry harmless. It is only used to open groups.
-	Nonce string
+	MayReturn bool `json:"may_return"`
+	Choose    bool
+	Minutes   uint32
+	// The remaining fields are only used to open groups. Each party has the attendees who stay with one interpreter,
+	// and that interpreter. Nonce makes a retry harmless.
+	Parties [][]string
+	Nonce   string
 }
 
 // readLayout returns the request, and its groups without IDs and members.
@@ -36,29 +40,73 @@ func readLayout(c *webapi.Call) (q layout, _ *meetpb.Groups, _ error) {
 		members += len(g.Members)
 	}
 	if len(q.Groups) > groupLimit || members > memberLimit || q.Minutes > minutesLimit {
-		return q, nil, webapi.Fail(http.StatusBadRequest, "groups_too_large", fmt.Sprintf(
-			"the limits are %d groups, %d assigned participants and %d minutes", groupLimit, memberLimit, minutesLimit))
+		return q, nil, errTooLarge
 	}
-	groups := &meetpb.Groups{Choose: q.Choose, Minutes: q.Minutes}
+	groups := &meetpb.Groups{Choose: q.Choose, MayReturn: q.MayReturn, Minutes: q.Minutes}
 	for _, g := range q.Groups {
-		name, err := webapi.CleanText("name", g.Name, webapi.NameLimit)
-		if err != nil || name == "" {
-			return q, nil, cmp.Or(err, webapi.Invalid("each group needs a name"))
+		name, err := groupName(g.Name)
+		if err != nil {
+			return q, nil, err
 		}
 		groups.Groups = append(groups.Groups, &meetpb.Group{Name: name})
 	}
 	return q, groups, nil
 }
 
-// savePlan replaces the prepared groups. None delete the plan. It saves nothing if an address is unknown.
+func groupName(text string) (string, error) {
+	name, err := webapi.CleanText("name", text, webapi.NameLimit)
+	if err == nil && name == "" {
+		return "", webapi.Invalid("each group needs a name")
+	}
+	return name, err
+}
+
+// planProblem is a line of a group's list that is not accepted.
+type planProblem struct {
+	Group string `json:"group"`
+	names.Problem
+}
+
+// readMembers returns the addresses of each group. A person can only be recognised by one, and be in one group.
+func readMembers(q layout) (addresses [][]string, problems []planProblem) {
+	listed := make(map[string]bool)
+	for _, g := range q.Groups {
+		list, own := webapi.ReadNames(g.List), g.Members
+		if g.List != "" {
+			own = nil
+		}
+		for _, e := range list.Entries {
+			switch {
+			case e.Address == "":
+				list.Problems = append(list.Problems, e.Problem(names.NoAddress))
+			case listed[e.Address]:
+				list.Problems = append(list.Problems, e.Problem(names.Duplicate))
+			default:
+				own, listed[e.Address] = append(own, e.Address), true
+			}
+		}
+		for _, p := range list.Problems {
+			problems = append(problems, planProblem{webapi.OneLine(g.Name), p})
+		}
+		addresses = append(addresses, own)
+	}
+	return addresses, problems
+}
+
+// savePlan replaces the prepared groups. None delete the plan. It saves nothing if a line is not accepted, or an
+// address is unknown.
 func (s *Service) savePlan(c *webapi.Call) (any, error) {
 	q, plan, err := readLayout(c)
 	if err = cmp.Or(err, s.api.Limits.Write(c.Meeting)); err != nil {
 		return nil, err
 	}
+	addresses, problems := readMembers(q)
+	if len(slices.Concat(addresses...))+len(problems) > memberLimit {
+		return nil, errTooLarge
+	}
 	unknown := []string{}
 	for i, g := range plan.Groups {
-		for _, address := range q.Groups[i].Members {
+		for _, address := range addresses[i] {
 			if user := s.users.Holder(address); user != "" {
 				g.Users = append(g.Users, user)
 			} else {
@@ -66,14 +114,15 @@ func (s *Service) savePlan(c *webapi.Call) (any, error) {
 			}
 		}
 	}
+	saved := len(unknown)+len(problems) == 0
 	switch {
-	case len(unknown) > 0:
+	case !saved:
 	case len(plan.Groups) == 0:
 		err = s.plans.CommitDelete(c.Ctx, c.Meeting.Id)
 	default:
 		err = s.plans.CommitFor(c.Ctx, c.Meeting.Id, plan, s.planLife())
 	}
-	return map[string]any{"saved": len(unknown) == 0, "unknown": unknown}, err
+	return map[string]any{"saved": saved, "unknown": unknown, "problems": append([]planProblem{}, problems...)}, err
 }
 
 func (s *Service) planLife() time.Duration {
@@ -81,9 +130,12 @@ func (s *Service) planLife() time.Duration {
 }
 
 type planView struct {
-	Groups  []plannedGroup `json:"groups"`
-	Choose  bool           `json:"choose"`
-	Minutes uint32         `json:"minutes"`
+	Groups    []plannedGroup `json:"groups"`
+	Choose    bool           `json:"choose"`
+	MayReturn bool           `json:"may_return"`
+	Minutes   uint32         `json:"minutes"`
+	// Parties is only set for the previous groups.
+	Parties [][]rights.Attendee `json:"parties,omitempty"`
 }
 
 type plannedGroup struct {
@@ -104,7 +156,7 @@ func (s *Service) planFor(c *webapi.Call) *planView {
 	if !ok {
 		return nil
 	}
-	v := &planView{Choose: plan.Choose, Minutes: plan.Minutes}
+	v := &planView{Choose: plan.Choose, MayReturn: plan.MayReturn, Minutes: plan.Minutes}
 	for _, g := range plan.Groups {
 		group := plannedGroup{Name: g.Name, Members: []plannedMember{}}
 		for _, id := range g.Users {

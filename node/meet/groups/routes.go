@@ -19,9 +19,13 @@ const openingSize = 6
 
 // announcement is empty unless a host has written to all groups.
 type announcement struct {
+	// ID tells two messages with the same text apart.
+	ID   string `json:"id,omitempty"`
 	From string `json:"from,omitempty"`
 	Text string `json:"text,omitempty"`
 }
+
+func groupID(opening string, number int) string { return fmt.Sprintf("%s-%d", opening, number) }
 
 func (s *Service) open(c *webapi.Call) (any, error) {
 	q, groups, err := readLayout(c)
@@ -31,7 +35,7 @@ func (s *Service) open(c *webapi.Call) (any, error) {
 	opening := directory.Derive(c.Meeting, "groups", cmp.Or(q.Nonce, rand.Text()))[:openingSize]
 	groups.Members, groups.Regions = make(map[string]string), s.api.RegionsOf(c.Room)
 	for i, g := range groups.Groups {
-		g.Id = fmt.Sprintf("%s-%d", opening, i+1)
+		g.Id = groupID(opening, i+1)
 		for _, member := range q.Groups[i].Members {
 			a, err := parseAttendee(member)
 			if err != nil {
@@ -39,6 +43,10 @@ func (s *Service) open(c *webapi.Call) (any, error) {
 			}
 			groups.Members[a.Person()] = g.Id
 		}
+	}
+	groups.Parties, err = parseParties(q.Parties)
+	if err != nil {
+		return nil, err
 	}
 	switch running := c.Controls.OpenGroups(s.api.Now()); {
 	case rights.HasGroup(running, groups.Groups[0].Id): // a retry
@@ -48,7 +56,7 @@ func (s *Service) open(c *webapi.Call) (any, error) {
 	case c.Controls.InForce(c.Controls.Webinar):
 		return nil, errWebinar
 	}
-	if err := s.api.RequireUpgrade(c.Ctx); err != nil {
+	if err := s.api.RequireUpgrade(c.Ctx, webapi.GroupsAndPolls); err != nil {
 		return nil, err
 	}
 	if err := s.api.Decisions.OpenGroups(c.Ctx, c.Controls, groups); err != nil {
@@ -56,6 +64,23 @@ func (s *Service) open(c *webapi.Call) (any, error) {
 	}
 	s.announceChange(c)
 	return nil, nil
+}
+
+func parseParties(parties [][]string) (map[string]uint32, error) {
+	numbers := make(map[string]uint32)
+	for i, party := range parties {
+		for _, id := range party {
+			a, err := parseAttendee(id)
+			if err != nil {
+				return nil, err
+			}
+			numbers[a.Person()] = uint32(i + 1)
+		}
+	}
+	if len(numbers) > partyLimit {
+		return nil, webapi.Invalid("interpreters and those who stay with them can be %d participants", partyLimit)
+	}
+	return numbers, nil
 }
 
 // parseAttendee reads an ID from the hosts' list, or the identity of a browser.
@@ -67,58 +92,42 @@ func parseAttendee(id string) (rights.Attendee, error) {
 	return a, nil
 }
 
-// destination reads the group that a request names, which is "" for the main room.
-func (s *Service) destination(c *webapi.Call) (string, error) {
-	var q struct{ Group string }
+// add opens one more group. Its number, from 1, makes a retry harmless.
+func (s *Service) add(c *webapi.Call) (any, error) {
+	var q struct {
+		Name   string
+		Number int
+	}
 	if err := c.Decode(&q); err != nil {
-		return "", err
+		return nil, err
 	}
-	open := c.Controls.OpenGroups(s.api.Now())
-	if open == nil || q.Group != "" && !rights.HasGroup(open, q.Group) {
-		return "", errClosed
+	name, err := groupName(q.Name)
+	groups := c.Controls.OpenGroups(s.api.Now())
+	switch {
+	case err != nil:
+		return nil, err
+	case groups == nil:
+		return nil, errClosed
+	case q.Number > groupLimit:
+		return nil, errTooLarge
+	case q.Number < 1 || q.Number > len(groups.Groups)+1:
+		return nil, webapi.Invalid("the number of the next group is %d", len(groups.Groups)+1)
+	case q.Number > len(groups.Groups):
+		opening := groups.Groups[0].Id[:openingSize]
+		groups.Groups = append(groups.Groups, &meetpb.Group{Id: groupID(opening, q.Number), Name: name})
 	}
-	c.Setting = q.Group
-	return q.Group, nil
+	return nil, s.update(c, groups)
 }
 
-func (s *Service) assign(c *webapi.Call) (any, error) {
-	o, err := c.Order()
-	group, groupErr := s.destination(c)
-	if err = cmp.Or(err, groupErr); err != nil {
-		return nil, err
-	}
-	a, err := parseAttendee(o.Identity)
-	if err != nil {
-		return nil, err
-	}
-	return nil, s.api.Decisions.Assign(c.Ctx, c.Controls, a, group)
-}
-
-// choose moves the caller. A host's visit answers the group's call for help.
-func (s *Service) choose(c *webapi.Call) (any, error) {
-	group, err := s.destination(c)
-	if err != nil {
-		return nil, err
-	}
-	if !c.Controls.MayChooseGroup(c.Standing) {
-		return nil, errAssigned
-	}
-	if err := s.api.Decisions.Assign(c.Ctx, c.Controls, c.Pass.Attendee, group); err != nil {
-		return nil, err
-	}
-	if c.Role().Moderates() && s.needsHelp(c.Meeting, group) {
-		return nil, s.setHelp(c.Ctx, c.Meeting, group, false)
-	}
-	return nil, nil
-}
-
-func (s *Service) askForHelp(c *webapi.Call) (any, error) {
+// allowReturn lets participants go to the main room and back by themselves, or stops that.
+func (s *Service) allowReturn(c *webapi.Call) (any, error) {
 	_, on, err := c.Toggle()
-	group := directory.GroupOf(c.Here)
-	if err != nil || group == "" {
+	groups := c.Controls.OpenGroups(s.api.Now())
+	if err != nil || groups == nil {
 		return nil, cmp.Or[error](err, errClosed)
 	}
-	return nil, s.setHelp(c.Ctx, c.Meeting, group, on)
+	groups.MayReturn = on
+	return nil, s.update(c, groups)
 }
 
 // setTimer makes the groups end in a number of seconds, or never for 0.
@@ -144,7 +153,7 @@ func (s *Service) close(c *webapi.Call) (any, error) {
 		return nil, errClosed
 	}
 	// A second earlier, they are also over on a node whose clock is slightly behind.
-	groups.EndsMs, groups.Members = s.api.Now().Add(-time.Second).UnixMilli(), nil
+	groups.EndsMs = s.api.Now().Add(-time.Second).UnixMilli()
 	return nil, s.update(c, groups)
 }
 
@@ -174,5 +183,6 @@ func (s *Service) sendMessage(c *webapi.Call) (any, error) {
 	case c.Controls.OpenGroups(s.api.Now()) == nil:
 		return nil, errClosed
 	}
-	return nil, s.rooms.Send(c.Ctx, s.api.RoomsOf(c.Meeting.Id), livekit.GroupsTopic, announcement{c.Pass.Name, text})
+	message := announcement{ID: rand.Text(), From: c.Pass.Name, Text: text}
+	return nil, s.rooms.Send(c.Ctx, s.api.RoomsOf(c.Meeting.Id), livekit.GroupsTopic, message)
 }

@@ -1,13 +1,14 @@
 // Package groups has the breakout rooms of a meeting. Each group is an ordinary room, so nothing of it can reach
 // another one.
 //
-//  1. plan.go stores what the hosts prepare. routes.go opens groups, assigns people to them, and closes them.
+//  1. plan.go stores what the hosts prepare. routes.go opens and closes groups, and assign.go sends people to them.
 //  2. Package rights derives from those decisions in which room each person belongs.
 //  3. Each node's enforcement, in package controls, calls Move (move.go) for its participants who are elsewhere.
 //  4. view.go tells participants where they are, and hosts who is where.
 package groups
 
 import (
+	"fmt"
 	"net/http"
 	"time"
 
@@ -23,6 +24,8 @@ const (
 	groupLimit = 50
 	// memberLimit is the number of people who can be assigned when the groups open, or in a plan.
 	memberLimit = 1000
+	// partyLimit is the number of interpreters and of those who stay with them. A move commits each separately.
+	partyLimit = 50
 	// minutesLimit is a working day.
 	minutesLimit = 8 * 60
 	// messageLimit fits a notice, in characters.
@@ -42,6 +45,8 @@ var (
 )
 
 var (
+	errTooLarge = webapi.Fail(http.StatusBadRequest, "groups_too_large", fmt.Sprintf(
+		"the limits are %d groups, %d assigned participants and %d minutes", groupLimit, memberLimit, minutesLimit))
 	errClosed   = webapi.Fail(http.StatusConflict, "groups_closed", "the groups are closed, or this one does not exist")
 	errOpen     = webapi.Fail(http.StatusConflict, "groups_open", "other groups are open; close them first")
 	errAssigned = webapi.Fail(http.StatusConflict, "groups_assigned", "a host assigns the groups")
@@ -79,6 +84,8 @@ func (s *Service) Serve() {
 	s.api.Meeting("GET /groups", s.show)
 	s.api.Meeting("POST /groups/plan", s.savePlan)
 	s.api.Meeting("POST /groups/open", s.open)
+	s.api.Meeting("POST /groups/add", s.add)
+	s.api.Meeting("POST /groups/return", s.allowReturn)
 	s.api.Meeting("POST /groups/assign", s.assign)
 	s.api.Meeting("POST /groups/choose", s.choose)
 	s.api.Meeting("POST /groups/help", s.askForHelp)

@@ -32,6 +32,9 @@ func (d *Desk) resolve(text string) (string, error) {
 
 // ShowUser returns what is stored about a user.
 func (d *Desk) ShowUser(ctx context.Context, q *adminpb.UserRequest) (*adminpb.UserReport, error) {
+	if r := d.memberWithoutAccount(q.User); r != nil {
+		return r, nil
+	}
 	id, err := d.resolve(q.User)
 	if err != nil {
 		return nil, err
@@ -56,7 +59,7 @@ func (d *Desk) ShowUser(ctx context.Context, q *adminpb.UserRequest) (*adminpb.U
 			JoinedMs: v.JoinedS * 1000, LeftMs: v.LeftS * 1000,
 		})
 	}
-	r.Votes = d.Polls.OfUser(id)
+	d.addCouncils(r, q.User)
 	r.MeetingsWithFiles = d.withFiles(slices.Sorted(maps.Keys(attended)))
 	return r, nil
 }
@@ -75,8 +78,8 @@ func (d *Desk) withFiles(meetings []string) []string {
 // SignOutUser ends a user's sign-ins and calls.
 func (d *Desk) SignOutUser(ctx context.Context, q *adminpb.UserRequest) (*adminpb.UserReport, error) {
 	r, err := d.ShowUser(ctx, q)
-	if err != nil {
-		return nil, err
+	if err != nil || r.User.Id == "" {
+		return r, err
 	}
 	return r, d.signOut(ctx, r)
 }
@@ -130,6 +133,9 @@ func (d *Desk) EraseUser(ctx context.Context, q *adminpb.UserRequest) (*adminpb.
 		return nil, err
 	}
 	id := r.User.Id
+	if id == "" {
+		return r, d.eraseFromCouncils(ctx, subjectOf(r.User, q.User))
+	}
 	if !q.DeleteMeetings && slices.ContainsFunc(r.Meetings, func(m *adminpb.Meeting) bool { return m.Owner == id }) {
 		return nil, status.Error(codes.FailedPrecondition, "nothing was erased, because the user owns meetings; add --delete-meetings, or first run:  maille user transfer USER --to USER")
 	}
@@ -146,8 +152,11 @@ func (d *Desk) EraseUser(ctx context.Context, q *adminpb.UserRequest) (*adminpb.
 			return nil, unfinished("remove the user from a meeting", err)
 		}
 	}
-	if err := cmp.Or(d.Polls.EraseUser(ctx, id), d.Groups.EraseUser(id)); err != nil {
-		return nil, unfinished("erase the user from votes and groups", err)
+	if err := d.eraseFromCouncils(ctx, subjectOf(r.User, q.User)); err != nil {
+		return nil, err
+	}
+	if err := d.Groups.EraseUser(id); err != nil {
+		return nil, unfinished("erase the user from groups", err)
 	}
 	d.Attendance.EraseUser(id, identitiesOf(r)) // before the calls, by which a repeated command finds older entries
 	erased, err := d.eraseCalls(ctx, id, nil, r.Sessions)

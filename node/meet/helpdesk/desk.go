@@ -10,6 +10,7 @@ import (
 	"maille/node/api"
 	"maille/node/files"
 	"maille/node/meet/attendance"
+	"maille/node/meet/council"
 	"maille/node/meet/directory"
 	"maille/node/meet/groups"
 	"maille/node/meet/polls"
@@ -29,6 +30,7 @@ type Desk struct {
 	Attendance *attendance.Service
 	Groups     *groups.Service
 	Polls      *polls.Service
+	Councils   *council.Service
 	Call       api.Invoker
 	// Delete deletes a meeting with its files.
 	Delete func(context.Context, *meetpb.Meeting) error

@@ -3,9 +3,8 @@ package helpdesk
 import (
 	"slices"
 	"strings"
-	"unicode"
 
-	"golang.org/x/text/unicode/norm"
+	"maille/node/meet/names"
 )
 
 // userQuery matches the texts that contain all of its words, in any order and without regard to case or accents.
@@ -16,7 +15,7 @@ const queryWordLimit = 64
 
 // newUserQuery parses what an operator has typed.
 func newUserQuery(text string) userQuery {
-	words := strings.Fields(foldText(text))
+	words := strings.Fields(names.Fold(text))
 	return words[:min(len(words), queryWordLimit)]
 }
 
@@ -25,18 +24,6 @@ func (q userQuery) Matches(text string) bool {
 	if len(q) == 0 {
 		return true
 	}
-	text = foldText(text)
+	text = names.Fold(text)
 	return !slices.ContainsFunc(q, func(word string) bool { return !strings.Contains(text, word) })
-}
-
-// plainLetters has the letters that Unicode does not decompose, and the apostrophe that word processors insert.
-var plainLetters = strings.NewReplacer("œ", "oe", "æ", "ae", "ß", "ss", "ø", "o", "ł", "l", "đ", "d", "ı", "i", "’", "'")
-
-func foldText(text string) string {
-	return plainLetters.Replace(strings.Map(func(r rune) rune {
-		if r > unicode.MaxASCII && unicode.Is(unicode.Mn, r) {
-			return -1
-		}
-		return unicode.ToLower(r)
-	}, norm.NFKD.String(text)))
 }

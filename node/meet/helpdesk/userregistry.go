@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/meet/names"
 	"maille/node/meet/signin"
 	"maille/node/store"
 	meetpb "maille/proto/meet"
@@ -39,7 +40,7 @@ type Users struct {
 // OpenUsers declares the table. A user who does not sign in is kept for at least life.
 func OpenUsers(s *store.Store, life time.Duration) *Users {
 	return &Users{store.NewTable(s, userKind, func(u *meetpb.User) []string {
-		return []string{signin.LowerASCII(u.Email)}
+		return []string{names.LowerASCII(u.Email)}
 	}), life + renewInterval}
 }
 
@@ -70,7 +71,7 @@ func (r *Users) WithAddress(address string) []userRow {
 	if address = strings.TrimSpace(address); address == "" {
 		return nil
 	}
-	return r.table.Find(signin.LowerASCII(address))
+	return r.table.Find(names.LowerASCII(address))
 }
 
 // Holder returns the ID of the user whom a trusted address names, or "". Of an account that was recreated, it returns the

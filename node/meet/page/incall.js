@@ -6,6 +6,7 @@ import { notify } from "../../web/page/state/notices.js";
 import { Groups } from "./state/groups/groups.js";
 import { Moderation } from "./state/moderation.js";
 import { Polls } from "./state/polls/polls.js";
+import { followStream } from "./state/streamnotice.js";
 import { requestLeave } from "./ui/call/leaving.js";
 import { participantActions } from "./ui/call/moderation.js";
 import { callParts } from "./ui/call/parts.js";
@@ -22,7 +23,8 @@ export function serveCall(context, call) {
   if (call.state.room.self.attributes[Attribute.ATTENDANCE]) {
     call.update(notify, t("attendanceNotice"), { important: true });
   }
-  const moderation = new Moderation(context, call), groups = new Groups(client, call), polls = new Polls(client, call);
+  const moderation = new Moderation(context, call), groups = new Groups(client, call);
+  const polls = new Polls(client, call, groups), stream = followStream(client, call);
   return {
     parts: () => callParts(moderation, groups, polls),
     actions: (participant) => participantActions(moderation, participant),
@@ -30,6 +32,7 @@ export function serveCall(context, call) {
     serverMessage(topic, payload) {
       if (topic === Topic.GROUPS) groups.announced(payload);
       if (topic === Topic.POLLS) polls.announced();
+      if (topic === Topic.NOTICES) stream.wake();
     },
   };
 }

@@ -55,9 +55,11 @@ type ballot struct {
 	Choice uint32
 	// Nonce is random, and the same in a retry. It is never stored.
 	Nonce string
+	// recorded means that the chair or the clerk enters it for a member in the room.
+	recorded bool
 }
 
-// attempt and receipt cannot be derived from each other.
+// attempt and receipt cannot be derived from each other. The page derives the receipt too (state/polls/receipts.js).
 func (b ballot) attempt() []byte {
 	sum := sha256.Sum256(fmt.Appendf(nil, "attempt %d %s", b.Choice, b.Nonce))
 	return sum[:sha256.Size/2]
@@ -75,12 +77,18 @@ func choicesOf(p *meetpb.Poll) []string {
 	return voteChoices
 }
 
-// slotOf returns the end of a ballot's key, or false if the ballot is not this person's.
-func slotOf(p *meetpb.Poll, a rights.Attendee, number int) (string, bool) {
-	if p.Kind == meetpb.Poll_QUICK {
-		return a.Person(), true
+// slotOf returns the end of a ballot's key, or false if this person may not cast it.
+func slotOf(p *meetpb.Poll, a rights.Attendee, b ballot) (string, bool) {
+	switch slot := strconv.Itoa(b.Number); {
+	case p.Kind == meetpb.Poll_QUICK:
+		return a.Person(), !b.recorded && isAddressedTo(p, a)
+	case b.Number < 0 || b.Number >= len(p.Roll):
+		return "", false
+	case b.recorded:
+		return slot, p.Kind == meetpb.Poll_ROLL_CALL && p.Roll[b.Number].InRoom
+	default:
+		return slot, p.Roll[b.Number].Person == a.Person()
 	}
-	return strconv.Itoa(number), number >= 0 && number < len(p.Roll) && p.Roll[number].Person == a.Person()
 }
 
 func (s *Service) castBallot(c *webapi.Call) (any, error) {
@@ -107,7 +115,7 @@ func (s *Service) cast(ctx context.Context, key string, a rights.Attendee, b bal
 	if !ok || p.State == meetpb.Poll_DRAFT {
 		return nil, errNoPoll
 	}
-	slot, entitled := slotOf(p, a, b.Number)
+	slot, entitled := slotOf(p, a, b)
 	switch {
 	case int(b.Choice) >= len(choicesOf(p)) || len(b.Nonce) < minNonceSize || len(b.Nonce) > maxNonceSize:
 		return nil, webapi.Invalid("a ballot needs a choice, and a random nonce of %d to %d characters",
@@ -132,7 +140,7 @@ func (s *Service) cast(ctx context.Context, key string, a rights.Attendee, b bal
 // node has not missed the closing.
 func (s *Service) store(ctx context.Context, row pollRow, slot string, b ballot) error {
 	table, prefix := s.ballotsOf(row)
-	entry := &meetpb.Ballot{Attempt: b.attempt(), Choice: b.Choice}
+	entry := &meetpb.Ballot{Attempt: b.attempt(), Choice: b.Choice, Recorded: b.recorded}
 	if row.Value.Kind == meetpb.Poll_SECRET {
 		sealed, err := seal(row.Value.PublicKey, b.receipt(), b.Choice)
 		if err != nil {
@@ -147,7 +155,7 @@ func (s *Service) store(ctx context.Context, row pollRow, slot string, b ballot)
 		switch old, exists := table.Get(prefix + slot); {
 		case exists && !bytes.Equal(old.Attempt, entry.Attempt):
 			return none, errVoted
-		case !exists && s.latestOf(row.Value.Meeting).turnout >= audienceLimit:
+		case !exists && s.agendaOf(row.Value.Meeting).turnout >= audienceLimit:
 			return none, errCrowded
 		}
 		if err := table.CommitIn(ctx, tx, prefix+slot, entry); err != nil {
@@ -178,6 +186,8 @@ func (s *Service) awaitCount(ctx context.Context, row pollRow, slot string, b ba
 		switch {
 		case !ok || p.OpenedMs != row.Value.OpenedMs:
 			return errNoPoll
+		case p.Cancellation != meetpb.Poll_NONE:
+			return errCancelled
 		case p.State == meetpb.Poll_CLOSED && !p.Roll[b.Number].Voted:
 			return errClosed
 		case p.State == meetpb.Poll_CLOSED:

@@ -8,38 +8,56 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
-	"maille/node/api"
 	"maille/node/meet/webapi"
 	"maille/node/store"
-	"maille/node/util/pause"
 	meetpb "maille/proto/meet"
 )
 
-const (
-	// openTimeout closes a vote that its chair has forgotten, long before its ballots expire.
-	openTimeout = 12 * time.Hour
-	// abandonedInterval is how often the holder of the lease looks for polls to finish.
-	abandonedInterval = 3 * time.Second
+var (
+	errNotOpened = webapi.Fail(http.StatusConflict, "poll_not_opened", "this poll has not been opened")
+	errCounted   = webapi.Fail(http.StatusConflict, "poll_counted", "this poll is counted already")
 )
 
-var errNotOpened = webapi.Fail(http.StatusConflict, "poll_not_opened", "this poll has not been opened")
+// ending is how a poll is finished.
+type ending int
 
-func (s *Service) close(c *webapi.Call) (any, error) {
+const (
+	byCount ending = iota
+	byCancellation
+	// unattended counts a poll that nobody has closed, except a secret vote that lacks ballots, because its lists could
+	// reveal the choices of the few who have voted.
+	unattended
+)
+
+func (s *Service) close(c *webapi.Call) (any, error) { return nil, s.finishFor(c, byCount) }
+
+func (s *Service) cancel(c *webapi.Call) (any, error) { return nil, s.finishFor(c, byCancellation) }
+
+// finishFor fails if another host has just ended the poll in the other way.
+func (s *Service) finishFor(c *webapi.Call, how ending) error {
 	row, err := s.lookUp(c)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return nil, s.finish(c.Ctx, row)
+	p, _, err := s.finish(c.Ctx, row.ID, how)
+	switch cancelled := p.GetCancellation() != meetpb.Poll_NONE; {
+	case err == nil && cancelled && how == byCount:
+		return errCancelled
+	case err == nil && !cancelled && how == byCancellation:
+		return errCounted
+	}
+	return err
 }
 
-// finish closes and counts a poll. Any node can repeat it, from any state.
-func (s *Service) finish(ctx context.Context, row pollRow) error {
-	meeting := row.Value.Meeting
-	var counted bool
+// finish closes a poll, and counts or cancels it. Any node can repeat it, from any state. It returns the result, and
+// whether this call has committed it.
+func (s *Service) finish(ctx context.Context, key string, how ending) (_ *meetpb.Poll, committed bool, _ error) {
+	meeting, _, _ := strings.Cut(key, "/")
+	row := pollRow{ID: key}
 	err := s.change(ctx, meeting, func(tx *store.Tx) error {
-		p, ok := s.polls.Get(row.ID)
+		p, ok := s.polls.Get(key)
+		row.Value, committed = p, false
 		switch {
 		case !ok:
 			return errNoPoll
@@ -50,28 +68,48 @@ func (s *Service) finish(ctx context.Context, row pollRow) error {
 		case p.State == meetpb.Poll_CLOSED:
 			return nil
 		}
-		// Even if the poll is closing already, only a commit proves that this node has all the earlier ballots.
-		p.State, p.ClosedMs, row.Value = meetpb.Poll_CLOSING, cmp.Or(p.ClosedMs, s.api.Now().UnixMilli()), p
-		if err := s.commit(ctx, tx, row); err != nil {
-			return err
-		}
-		if err := tx.AwaitApplied(ctx); err != nil {
-			return err
-		}
-		if err := s.count(ctx, row); err != nil {
-			return err
-		}
-		counted = true
-		return s.commit(ctx, tx, row)
+		committed = true
+		return s.conclude(ctx, tx, row, how)
 	})
-	if err != nil || !counted {
-		return err
+	if err != nil || !committed {
+		return row.Value, false, err
 	}
-	if row.Value.Kind == meetpb.Poll_QUICK {
+	if row.Value.Kind == meetpb.Poll_QUICK || row.Value.Cancellation != meetpb.Poll_NONE {
 		s.deleteBallots(row)
 	}
 	s.announce(ctx, meeting)
-	return nil
+	return row.Value, true, nil
+}
+
+// conclude takes a running poll to its result.
+func (s *Service) conclude(ctx context.Context, tx *store.Tx, row pollRow, how ending) error {
+	p := row.Value
+	table, prefix := s.ballotsOf(row)
+	p.ClosedMs = cmp.Or(p.ClosedMs, s.api.Now().UnixMilli())
+	switch {
+	case p.Cancellation != meetpb.Poll_NONE: // see CancelRunning
+	case how == byCancellation:
+		p.Cancellation = meetpb.Poll_CHAIR
+	case how == unattended && p.Kind == meetpb.Poll_SECRET && p.State == meetpb.Poll_OPEN &&
+		table.CountUnder(prefix) < len(p.Roll):
+		p.Cancellation = meetpb.Poll_INCOMPLETE
+	}
+	if p.Cancellation != meetpb.Poll_NONE {
+		p.State = meetpb.Poll_CLOSED
+		return s.commit(ctx, tx, row)
+	}
+	// Even if the poll is closing already, only a commit proves that this node has all the earlier ballots.
+	p.State = meetpb.Poll_CLOSING
+	if err := s.commit(ctx, tx, row); err != nil {
+		return err
+	}
+	if err := tx.AwaitApplied(ctx); err != nil {
+		return err
+	}
+	if err := s.count(ctx, row); err != nil {
+		return err
+	}
+	return s.commit(ctx, tx, row)
 }
 
 func (s *Service) count(ctx context.Context, row pollRow) error {
@@ -106,38 +144,12 @@ func tally(p *meetpb.Poll, ballots map[string]*meetpb.Ballot, key *meetpb.Ballot
 		p.Counts[choice]++
 		if p.Kind != meetpb.Poll_QUICK {
 			number, _ := strconv.Atoi(slot) // written by slotOf
-			p.Roll[number].Voted, p.Roll[number].Choice = true, b.Choice
+			v := p.Roll[number]
+			v.Voted, v.Choice, v.Recorded = true, b.Choice, b.Recorded
 		}
 	}
 	slices.SortFunc(p.Receipts, func(a, b *meetpb.Receipt) int {
 		return cmp.Or(cmp.Compare(a.Code, b.Code), cmp.Compare(a.Choice, b.Choice))
 	})
 	return nil
-}
-
-// countAbandoned finishes the polls whose meeting is over, and those whose count was interrupted.
-func (s *Service) countAbandoned(ctx context.Context) {
-	ctx = api.OnBehalfOf(ctx, "meeting service", "")
-	warned := make(map[string]bool)
-	for pause.For(ctx, abandonedInterval) {
-		for _, row := range s.polls.Find(unfinished) {
-			if !s.api.Deps.Raft.Quorum() || !s.abandoned(row.Value) {
-				continue
-			}
-			if err := s.finish(ctx, row); err != nil && !warned[row.ID] {
-				warned[row.ID] = true
-				s.api.Deps.Log.Warn("a vote is not counted yet; retrying", "meeting", row.Value.Meeting, "err", err)
-			}
-		}
-	}
-}
-
-func (s *Service) abandoned(p *meetpb.Poll) bool {
-	now, m := s.api.Now(), s.api.Directory.Get(p.Meeting)
-	if p.State == meetpb.Poll_CLOSING {
-		return now.Sub(time.UnixMilli(p.ClosedMs)) >= abandonedInterval
-	}
-	// A later round of the meeting only means that this node is behind.
-	over := m != nil && m.Round >= p.Round && !s.api.Decisions.Controls(m).IsCurrent(p.Round, p.OpenedMs)
-	return over || now.Sub(time.UnixMilli(p.OpenedMs)) >= openTimeout
 }

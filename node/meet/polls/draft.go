@@ -77,6 +77,9 @@ func (s *Service) create(c *webapi.Call) (any, error) {
 		return nil, webapi.ErrRestricted
 	}
 	id := c.Meeting.Id
+	if isForbidden(row.Value.Kind, s.councils.Of(id).Rules) {
+		return nil, errSecretForbidden
+	}
 	return nil, s.change(c.Ctx, id, func(tx *store.Tx) error {
 		old, exists := s.polls.Get(row.ID)
 		full := s.polls.Count(meetingLabel(id)) >= pollLimit || s.polls.Count(shardLabel(id)) >= shardPollLimit
@@ -89,48 +92,6 @@ func (s *Service) create(c *webapi.Call) (any, error) {
 		row.Value.CreatedMs = cmp.Or(old.GetCreatedMs(), s.api.Now().UnixMilli())
 		return s.commit(c.Ctx, tx, row)
 	})
-}
-
-func (s *Service) open(c *webapi.Call) (any, error) {
-	if s.api.Restricted(c.Room) {
-		return nil, webapi.ErrRestricted
-	}
-	row, err := s.lookUp(c)
-	if err != nil || row.Value.State != meetpb.Poll_DRAFT { // or else this is a retry
-		return nil, err
-	}
-	p := row.Value
-	if err := s.api.RequireUpgrade(c.Ctx); err != nil {
-		return nil, err
-	}
-	if p.Kind != meetpb.Poll_QUICK {
-		p.Roll, err = s.fixElectorate(c)
-	}
-	if err == nil && p.Kind == meetpb.Poll_SECRET {
-		p.PublicKey, err = s.keys.generate(c.Ctx, row.ID)
-	}
-	if err != nil {
-		return nil, err
-	}
-	err = s.change(c.Ctx, p.Meeting, func(tx *store.Tx) error {
-		switch current, ok := s.polls.Get(row.ID); {
-		case !ok:
-			return errNoPoll
-		case current.State != meetpb.Poll_DRAFT: // another host has just opened it
-			return nil
-		}
-		last := s.lastOpened(p.Meeting).Value
-		if last != nil && isRunning(last) {
-			return errRunning
-		}
-		p.State, p.Round = meetpb.Poll_OPEN, c.Meeting.Round
-		p.OpenedMs = max(s.api.Decisions.Stamp(c.Controls), last.GetOpenedMs()+1)
-		return s.commit(c.Ctx, tx, row)
-	})
-	if err == nil {
-		s.announce(c.Ctx, p.Meeting)
-	}
-	return nil, err
 }
 
 // lookUp returns the poll that a route names. A node that lacks it may be behind the one that has created it.

@@ -5,11 +5,14 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
-	"maille/node/meet/credentials"
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/meet/council"
+	"maille/node/meet/council/procedure"
+	"maille/node/meet/directory"
+	"maille/node/meet/names"
 	"maille/node/meet/rights"
-	"maille/node/meet/signin"
 	"maille/node/meet/webapi"
 	meetpb "maille/proto/meet"
 )
@@ -29,14 +32,7 @@ var (
 		"a proxy needs a holder who votes in a browser, and the name of a member who has no other ballot")
 )
 
-// candidate is a person in the meeting, to whom the chair can give a ballot.
-type candidate struct {
-	ID   rights.Attendee `json:"id"`
-	Name string          `json:"name"`
-	// Kind is what the person has proved. A guest or a caller can return as someone else.
-	Kind rights.Role `json:"kind"`
-	user string
-}
+// This file has the votes of a meeting without a list of members, for which the chair chooses among those present.
 
 // proxy lets a voter also cast the ballot of an absent member.
 type proxy struct {
@@ -44,83 +40,140 @@ type proxy struct {
 	Holder rights.Attendee `json:"holder"`
 }
 
-// candidates lists each person once, in all rooms of the meeting, by name.
-func (s *Service) candidates(c *webapi.Call) ([]candidate, error) {
-	seated, err := s.rooms.Seated(c.Ctx, s.api.RoomsOf(c.Meeting.Id)...)
-	people, seen := []candidate{}, make(map[string]bool)
-	for _, p := range seated {
-		seat, _ := credentials.SeatOf(p.Attributes)
-		if a := seat.Attendee; !seen[a.Person()] {
-			seen[a.Person()] = true
-			people = append(people, candidate{a, p.Name, a.Kind(), signin.UserOf(seat.Session(c.Meeting))})
-		}
-	}
-	slices.SortFunc(people, func(a, b candidate) int {
-		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
-	})
-	return people, err
+// proposal is the electorate that the chair is offered.
+type proposal struct {
+	Voters  []rights.Attendee `json:"voters"`
+	Proxies []proxy           `json:"proxies"`
+	// Missing names those who had a ballot in an earlier vote, and are neither present nor represented now.
+	Missing []string `json:"missing"`
 }
 
-// listVoters also returns the electorate and the proxies of the meeting's previous vote, for the chair to use again.
+// propose offers each participant what the chair chose when they were last present, and otherwise a ballot if they are
+// signed in. A chair in a group is only offered that group. earlier has the meeting's votes, oldest first.
+func propose(present []procedure.Participant, group string, earlier []*meetpb.Poll) proposal {
+	ballots := make(map[string][]*meetpb.Voter) // by person, in their latest vote; nil if the chair left them out
+	holders := make(map[string]*meetpb.Voter)   // the latest ballot of each name
+	for _, p := range earlier {
+		for _, person := range p.LeftOut {
+			ballots[person] = nil
+		}
+		for _, v := range p.Roll {
+			if v.ProxyFor == "" { // a voter's own ballot comes first
+				ballots[v.Person] = nil
+			}
+			ballots[v.Person], holders[cmp.Or(v.ProxyFor, v.Name)] = append(ballots[v.Person], v), v
+		}
+	}
+	out := proposal{Voters: []rights.Attendee{}, Proxies: []proxy{}, Missing: []string{}}
+	var served names.Set
+	for _, p := range present {
+		own, known := ballots[p.ID.Person()]
+		identified := p.ID.Kind() == rights.Host || p.ID.Kind() == rights.User
+		if (own != nil || !known && identified) && (group == "" || p.Group == group) {
+			out.Voters = append(out.Voters, p.ID)
+			served.Add(p.Name)
+		}
+	}
+	for _, holder := range out.Voters {
+		for _, v := range ballots[holder.Person()] {
+			if v.ProxyFor != "" && !served.Has(v.ProxyFor) && holders[v.ProxyFor] == v {
+				out.Proxies = append(out.Proxies, proxy{v.ProxyFor, holder})
+				served.Add(v.ProxyFor)
+			}
+		}
+	}
+	for name, v := range holders {
+		if name != "" && !served.Has(name) && slices.Contains(ballots[v.Person], v) {
+			out.Missing = append(out.Missing, name)
+		}
+	}
+	slices.Sort(out.Missing)
+	return out
+}
+
+// proposeFor only follows the votes of the chair's room, so that a jury's vote does not change the next one of all.
+func (s *Service) proposeFor(c *webapi.Call, present []procedure.Participant) proposal {
+	group := directory.GroupOf(c.Here)
+	var earlier []*meetpb.Poll
+	for _, row := range s.inOrder(c.Meeting.Id) {
+		p := row.Value
+		if p.Group == group && !procedure.OfMembers(p) && c.Controls.IsCurrent(p.Round, p.OpenedMs) {
+			earlier = append(earlier, p)
+		}
+	}
+	return propose(present, group, earlier)
+}
+
+// votersView is the response to GET /voters, which has what the chair needs to open a poll.
+type votersView struct {
+	People []council.ParticipantView `json:"people"`
+	proposal
+	// Members is the length of the meeting's list.
+	Members int               `json:"members"`
+	Rules   council.RulesView `json:"rules"`
+	// MayLimit is false while a node of v1.3.0 could receive the opening, and would ignore its audience.
+	MayLimit bool `json:"may_limit"`
+}
+
 func (s *Service) listVoters(c *webapi.Call) (any, error) {
 	if err := s.api.Limits.Action(c); err != nil {
 		return nil, err
 	}
-	people, err := s.candidates(c)
-	var previous *meetpb.Poll
-	for _, row := range s.polls.List(c.Meeting.Id + "/") {
-		if p := row.Value; len(p.Roll) > 0 && c.Controls.IsCurrent(p.Round, p.OpenedMs) &&
-			p.OpenedMs > previous.GetOpenedMs() {
-			previous = p
-		}
+	present, err := s.councils.Participants(c.Ctx, c.Meeting)
+	people := []council.ParticipantView{}
+	for _, p := range present {
+		people = append(people, council.Describe(p))
 	}
-	voters, proxies := []rights.Attendee{}, []proxy{}
-	for _, v := range previous.GetRoll() {
-		switch i := slices.IndexFunc(people, func(p candidate) bool { return p.ID.Person() == v.Person }); {
-		case i < 0:
-		case v.ProxyFor == "":
-			voters = append(voters, people[i].ID)
-		default:
-			proxies = append(proxies, proxy{v.ProxyFor, people[i].ID})
-		}
-	}
-	return map[string]any{"people": people, "voters": voters, "proxies": proxies}, err
+	members := s.councils.Of(c.Meeting.Id)
+	return votersView{
+		People: people, proposal: s.proposeFor(c, present), Members: len(members.Members),
+		Rules: council.ViewOf(members.Rules), MayLimit: s.api.RequireUpgrade(c.Ctx, webapi.Councils) == nil,
+	}, err
 }
 
-// fixElectorate returns the roll for the voters and the proxies that a request names.
-func (s *Service) fixElectorate(c *webapi.Call) ([]*meetpb.Voter, error) {
-	var q struct {
-		Voters  []rights.Attendee
-		Proxies []proxy
-	}
-	if err := c.Decode(&q); err != nil {
-		return nil, err
-	}
+// fixElectorate gives a vote the roll that the chair has chosen. Without members there is no quorum to count.
+func (s *Service) fixElectorate(
+	c *webapi.Call, p *meetpb.Poll, q opening, present []procedure.Participant,
+) (err error) {
 	if len(q.Voters) == 0 || len(q.Voters)+len(q.Proxies) > electorateLimit || len(q.Proxies) > proxyLimit {
-		return nil, errElectorate
+		return errElectorate
 	}
-	present, err := s.candidates(c)
-	if err != nil {
-		return nil, err
+	p.Rules = s.councils.Of(p.Meeting).Rules
+	p.Rules.Quorum, p.Rules.CastingVote = meetpb.Rules_NONE, 0
+	p.Roll, err = drawRoll(present, q.Voters, q.Proxies)
+	chosen := personsOf(q.Voters)
+	for _, a := range s.proposeFor(c, present).Voters {
+		if !chosen[a.Person()] && len(p.LeftOut) < electorateLimit {
+			p.LeftOut = append(p.LeftOut, a.Person())
+		}
 	}
-	return drawRoll(present, q.Voters, q.Proxies)
+	return err
+}
+
+func personsOf(attendees []rights.Attendee) map[string]bool {
+	persons := make(map[string]bool)
+	for _, a := range attendees {
+		persons[a.Person()] = true
+	}
+	return persons
 }
 
 // drawRoll gives one ballot to each voter, and one more for each proxy that they hold.
-func drawRoll(present []candidate, voters []rights.Attendee, proxies []proxy) (roll []*meetpb.Voter, _ error) {
-	chosen := make(map[string]bool)
-	for _, a := range voters {
-		chosen[a.Person()] = true
-	}
-	holders, names := make(map[string]candidate), make(map[string]bool)
+func drawRoll(
+	present []procedure.Participant, voters []rights.Attendee, proxies []proxy,
+) (roll []*meetpb.Voter, _ error) {
+	chosen := personsOf(voters)
+	holders := make(map[string]*meetpb.Voter)
+	var served names.Set
 	for _, p := range present {
 		if !chosen[p.ID.Person()] {
 			continue
 		}
-		roll = append(roll, &meetpb.Voter{Person: p.ID.Person(), Name: p.Name, User: p.user})
-		names[strings.ToLower(p.Name)] = true
-		if p.Kind != rights.Phone { // a key that is pressed twice would cast the second ballot
-			holders[p.ID.Person()] = p
+		v := &meetpb.Voter{Person: p.ID.Person(), Name: p.Name, User: p.User, Hidden: p.Hidden}
+		roll = append(roll, v)
+		served.Add(p.Name)
+		if p.ID.Kind() != rights.Phone { // see procedure.HolderOnPhone
+			holders[v.Person] = v
 		}
 	}
 	if len(roll) < len(chosen) {
@@ -128,15 +181,14 @@ func drawRoll(present []candidate, voters []rights.Attendee, proxies []proxy) (r
 	}
 	for _, p := range proxies {
 		name, err := webapi.CleanText("name", p.For, webapi.NameLimit)
-		holder, votes := holders[p.Holder.Person()]
-		if err != nil || name == "" || !votes || names[strings.ToLower(name)] {
+		holder := holders[p.Holder.Person()]
+		if err != nil || name == "" || holder == nil || served.Has(name) {
 			return nil, errProxy
 		}
-		names[strings.ToLower(name)] = true
-		roll = append(roll, &meetpb.Voter{
-			Person: holder.ID.Person(), Name: holder.Name, User: holder.user,
-			ProxyFor: name,
-		})
+		v := proto.CloneOf(holder)
+		v.ProxyFor = name
+		roll = append(roll, v)
+		served.Add(name)
 	}
 	return roll, nil
 }

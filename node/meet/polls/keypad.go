@@ -2,7 +2,7 @@ package polls
 
 import (
 	"context"
-	"errors"
+	"slices"
 
 	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
@@ -21,12 +21,12 @@ func (k Keypad) OpenPoll(room string, attributes map[string]string) (poll string
 	if !isMeeting {
 		return "", 0, false
 	}
-	last := k.s.latestOf(id)
+	last := lastOpened(k.s.agendaOf(id).rows)
 	if last.Value.GetState() != meetpb.Poll_OPEN {
 		return "", 0, false
 	}
 	seat, seated := credentials.SeatOf(attributes)
-	if own := k.s.ownBallots(last.pollRow, seat.Attendee); seated && len(own) > 0 && !own[0].Cast {
+	if own := k.s.ownBallots(last, seat.Attendee); seated && len(own) > 0 && !own[0].Cast {
 		choices = len(choicesOf(last.Value))
 	}
 	return last.ID, choices, last.Value.Kind != meetpb.Poll_QUICK
@@ -46,7 +46,7 @@ func (k Keypad) Vote(
 		return false, nil
 	}
 	_, err := k.s.cast(ctx, poll, seat.Attendee, ballot{Number: own[0].Number, Choice: uint32(choice), Nonce: nonce})
-	if errors.Is(err, errVoted) || errors.Is(err, errClosed) || errors.Is(err, errNoPoll) {
+	if slices.Contains([]error{errVoted, errClosed, errCancelled, errNoPoll}, err) {
 		return false, nil
 	}
 	return err == nil, err

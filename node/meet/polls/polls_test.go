@@ -11,15 +11,17 @@ import (
 	"pgregory.net/rapid"
 
 	_ "maille/bench/fixedseed"
+	"maille/node/meet/council/procedure"
 	"maille/node/meet/rights"
 	meetpb "maille/proto/meet"
 )
 
 func TestDrawRoll(t *testing.T) {
-	present := []candidate{
-		{ID: "user-a", Name: "Ann", Kind: rights.User},
-		{ID: "guest-b", Name: "Bob", Kind: rights.Guest},
-		{ID: "phone-c", Name: "Phone", Kind: rights.Phone},
+	present := []procedure.Participant{
+		{ID: "user-a", Name: "Ann"},
+		{ID: "guest-b", Name: "Bob"},
+		{ID: "phone-c", Name: "Phone"},
+		{ID: "guest-d", Name: "Chloé Martin (invité)"},
 	}
 	all := []rights.Attendee{"user-a", "guest-b", "phone-c"}
 	for _, tt := range []struct {
@@ -35,6 +37,12 @@ func TestDrawRoll(t *testing.T) {
 		{"the holder does not vote", all[:1], []proxy{{"Paul", "guest-b"}}, "", errProxy},
 		{"a caller as the holder", all, []proxy{{"Paul", "phone-c"}}, "", errProxy},
 		{"a proxy for a voter", all, []proxy{{"ann", "guest-b"}}, "", errProxy},
+		{
+			"and for one who is spelled otherwise", append(all, "guest-d"),
+			[]proxy{{"MARTIN Chloe", "user-a"}},
+			"",
+			errProxy,
+		},
 		{"two proxies for one member", all, []proxy{{"Paul", "user-a"}, {"Paul", "guest-b"}}, "", errProxy},
 	} {
 		roll, err := drawRoll(present, tt.voters, tt.proxies)
@@ -45,6 +53,53 @@ func TestDrawRoll(t *testing.T) {
 		if got := strings.Join(names, ","); got != tt.want || err != tt.err {
 			t.Errorf("%s: %q, %v", tt.name, got, err)
 		}
+	}
+}
+
+func TestProposalRemembersWhoMissedAVote(t *testing.T) {
+	ann, denis := procedure.Participant{ID: "user-a", Name: "Ann"}, procedure.Participant{ID: "guest-d", Name: "Denis"}
+	clerk, late := procedure.Participant{ID: "user-c", Name: "Clerk"}, procedure.Participant{ID: "user-l", Name: "Late"}
+	francois := procedure.Participant{ID: "user-f", Name: "ABSENT François", Group: "g"}
+	first := &meetpb.Poll{LeftOut: []string{"c"}, Roll: []*meetpb.Voter{
+		{Person: "a", Name: "Ann"},
+		{Person: "d", Name: "Denis"},
+		{Person: "d", Name: "Denis", ProxyFor: "François Absent"},
+	}}
+	withoutDenis := &meetpb.Poll{Roll: first.Roll[:1]}
+	passedOn := &meetpb.Poll{Roll: []*meetpb.Voter{
+		first.Roll[0],
+		{Person: "a", Name: "Ann", ProxyFor: "François Absent"},
+	}}
+	withdrawn := &meetpb.Poll{Roll: first.Roll[:2]}
+	type people = []procedure.Participant
+	for _, tt := range []struct {
+		name, group string
+		present     people
+		later       *meetpb.Poll
+		want        string
+	}{
+		{"he is out", "", people{ann, clerk}, first, "{[user-a] [] [Denis François Absent]}"},
+		{
+			"he is back", "",
+			people{ann, clerk, denis, late},
+			withoutDenis,
+			"{[user-a guest-d user-l] [{François Absent guest-d}] []}",
+		},
+		{"another has his proxy", "", people{ann, denis}, passedOn, "{[user-a guest-d] [{François Absent user-a}] []}"},
+		{"the proxy is withdrawn", "", people{ann, denis}, withdrawn, "{[user-a guest-d] [] []}"},
+		{"its giver has arrived", "", people{ann, denis, francois}, first, "{[user-a guest-d user-f] [] []}"},
+		{"the chair is in a group", "g", people{ann, denis, francois}, first, "{[user-f] [] [Ann Denis]}"},
+	} {
+		if got := fmt.Sprint(propose(tt.present, tt.group, []*meetpb.Poll{first, tt.later})); got != tt.want {
+			t.Errorf("%s: %s", tt.name, got)
+		}
+	}
+}
+
+// The page's test of state/polls/receipts.js has the same value.
+func TestReceipt(t *testing.T) {
+	if got := (ballot{Nonce: "a nonce of twenty characters"}).receipt(); got != "EV2R7AH3XJWD" {
+		t.Errorf("the receipt is %s", got)
 	}
 }
 

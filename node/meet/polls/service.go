@@ -3,10 +3,13 @@
 //
 // # Life of a vote
 //
-//  1. draft.go: a host prepares it. electorate.go fixes who may vote when it opens.
+//  1. draft.go: a host prepares it. open.go fixes its audience and its roll, which package council draws from the list
+//     of members, or electorate.go from the chair's choice.
 //  2. ballot.go: each ballot is one entry in the store, under the key of its voter, so there cannot be two.
 //  3. count.go: closing takes two commits. The first ends the voting, and the second has the count of all ballots that
-//     precede the first in Raft's log. A ballot is only acknowledged once it is known to be among them.
+//     precede the first in Raft's log. A ballot is only acknowledged once it is known to be among them. Instead of
+//     the count, the second commit can have a cancellation.
+//  4. audience.go says who may see the result, view.go shows it, and report.go writes the record of decisions.
 //
 // # Secrecy
 //
@@ -25,11 +28,13 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"maille/node/cluster"
+	"maille/node/meet/council"
 	"maille/node/meet/directory"
 	"maille/node/meet/webapi"
 	"maille/node/store"
@@ -70,9 +75,10 @@ const pollSpace, ballotSpace = "polls", "ballots"
 const unfinished = "unfinished"
 
 var (
-	errNoPoll  = webapi.Fail(http.StatusNotFound, "no_poll", "this poll was deleted or has expired")
-	errClosed  = webapi.Fail(http.StatusConflict, "poll_closed", "the vote is closed; this ballot was not accepted")
-	errRunning = webapi.Fail(http.StatusConflict, "poll_running", "a poll or a vote is open; close it first")
+	errNoPoll    = webapi.Fail(http.StatusNotFound, "no_poll", "this poll was deleted or has expired")
+	errClosed    = webapi.Fail(http.StatusConflict, "poll_closed", "the vote is closed; this ballot was not accepted")
+	errCancelled = webapi.Fail(http.StatusConflict, "poll_cancelled", "the vote was cancelled, and no ballot counts")
+	errRunning   = webapi.Fail(http.StatusConflict, "poll_running", "a poll or a vote is open; close it first")
 )
 
 type (
@@ -84,18 +90,19 @@ type (
 type Service struct {
 	api              *webapi.Router
 	rooms            webapi.Rooms
+	councils         *council.Service
 	polls            *store.Table[*meetpb.Poll]
 	ballots, answers *ballotTable
 	keys             *keyring
 	counting         *store.Lease
-	latest           latestCache
+	agendas          agendaCache
 }
 
 // New declares the tables. Every node needs a Service, because it may have to hold a key or serve a caller.
-func New(rt *webapi.Router, rooms webapi.Rooms) *Service {
+func New(rt *webapi.Router, rooms webapi.Rooms, councils *council.Service) *Service {
 	st := rt.Deps.Store
 	s := &Service{
-		api: rt, rooms: rooms, keys: openKeyring(rt),
+		api: rt, rooms: rooms, councils: councils, keys: openKeyring(rt),
 		polls:    store.NewTable(st, pollKind, labelsOf),
 		ballots:  store.NewTable[*meetpb.Ballot](st, ballotKind, nil),
 		answers:  store.NewTable[*meetpb.Ballot](st, answerKind, nil),
@@ -103,7 +110,7 @@ func New(rt *webapi.Router, rooms webapi.Rooms) *Service {
 	}
 	s.polls.Watch(func(key string) {
 		id, _, _ := strings.Cut(key, "/")
-		s.latest.forget(id)
+		s.agendas.forget(id)
 	})
 	return s
 }
@@ -113,17 +120,29 @@ func labelsOf(p *meetpb.Poll) []string {
 	if isRunning(p) {
 		labels = append(labels, unfinished)
 	}
-	for _, v := range p.Roll {
-		if v.User != "" && v.ProxyFor == "" {
+	for _, v := range entriesOf(p) {
+		if v.User != "" {
 			labels = append(labels, userLabel(v.User))
 		}
+		for _, address := range []string{v.Address, v.ProxyAddress} {
+			if address != "" {
+				labels = append(labels, addressLabel(address))
+			}
+		}
 	}
-	return labels
+	slices.Sort(labels)
+	return slices.Compact(labels)
 }
 
-func meetingLabel(id string) string { return "meeting " + id }
-func shardLabel(id string) string   { return "shard " + directory.ShardOf(id) }
-func userLabel(user string) string  { return "user " + user }
+func meetingLabel(id string) string      { return "meeting " + id }
+func shardLabel(id string) string        { return "shard " + directory.ShardOf(id) }
+func userLabel(user string) string       { return "user " + user }
+func addressLabel(address string) string { return "address " + address }
+
+// entriesOf returns the voters of a poll, and the members who have no ballot.
+func entriesOf(p *meetpb.Poll) []*meetpb.Voter {
+	return slices.Concat(p.Roll, p.Absent, p.NotTakingPart)
+}
 
 func isRunning(p *meetpb.Poll) bool {
 	return p.State == meetpb.Poll_OPEN || p.State == meetpb.Poll_CLOSING
@@ -137,6 +156,8 @@ func (s *Service) Serve() {
 	s.api.Meeting("DELETE /polls/{item}", s.remove)
 	s.api.Meeting("POST /polls/{item}/open", s.open)
 	s.api.Meeting("POST /polls/{item}/close", s.close)
+	s.api.Meeting("POST /polls/{item}/cancel", s.cancel)
+	s.api.Meeting("POST /polls/{item}/record", s.recordBallots)
 	s.api.Meeting("POST /polls/{item}"+webapi.BallotPath, s.castBallot)
 	s.api.Meeting("GET /voters", s.listVoters)
 	s.api.Meeting("GET /poll-report", s.report)
@@ -147,7 +168,8 @@ func (s *Service) Start(ctx context.Context, wg *sync.WaitGroup) {
 	s.api.Deps.Faults.Loop(ctx, wg, "ballot keys", func() { s.discardKeys(ctx) })
 	s.api.Deps.Faults.Loop(ctx, wg, "vote counting", func() {
 		s.counting.Keep(ctx, store.Job{
-			Name: "vote counting", Run: s.countAbandoned, Willing: func() bool { return s.polls.Count(unfinished) > 0 },
+			Name: "vote counting", Run: s.finishAbandoned,
+			Willing: func() bool { return s.polls.Count(unfinished) > 0 },
 		})
 	})
 }

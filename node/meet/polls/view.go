@@ -4,89 +4,44 @@ import (
 	"cmp"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
-	"sync"
 	"time"
 
+	"maille/node/meet/council"
+	"maille/node/meet/council/procedure"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
-	"maille/node/room/disclosure"
 	"maille/node/transcribe/document"
 	meetpb "maille/proto/meet"
 )
 
-// cacheLife is how old a turnout can be. Without the cache, each request of an audience would count its answers.
-const cacheLife = time.Second
-
-// latest is the poll that a meeting opened last. Its Value is nil if there is none, and must not be modified.
-type latest struct {
-	pollRow
-	turnout int
-}
-
-// latestCache is ready to use in its zero value.
-type latestCache struct {
-	mu       sync.Mutex // guards the fields below
-	since    time.Time
-	meetings map[string]*cached
-}
-
-type cached struct {
-	once sync.Once // its function never waits
-	latest
-}
-
-func (l *latestCache) entry(meeting string, now time.Time) *cached {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if now.Sub(l.since) >= cacheLife {
-		l.since, l.meetings = now, make(map[string]*cached)
-	}
-	if l.meetings[meeting] == nil {
-		l.meetings[meeting] = new(cached)
-	}
-	return l.meetings[meeting]
-}
-
-func (l *latestCache) forget(meeting string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	delete(l.meetings, meeting)
-}
-
-func (s *Service) latestOf(meeting string) latest {
-	c := s.latest.entry(meeting, time.Now())
-	c.once.Do(func() {
-		c.pollRow = s.lastOpened(meeting)
-		if c.Value != nil && isRunning(c.Value) {
-			table, prefix := s.ballotsOf(c.pollRow)
-			c.turnout = table.CountUnder(prefix)
-		}
-	})
-	return c.latest
-}
-
-func (s *Service) lastOpened(meeting string) (last pollRow) {
-	for _, row := range s.polls.List(meeting + "/") {
-		if row.Value.OpenedMs > last.Value.GetOpenedMs() {
-			last = row
-		}
-	}
-	return last
-}
-
 // pollView has Counts only once the poll is closed, except that hosts follow a quick poll.
 type pollView struct {
 	document.Vote
-	ID      string    `json:"id"`
-	State   string    `json:"state"`
-	Opened  time.Time `json:"opened,omitzero"`
-	Turnout int       `json:"turnout"`
+	ID       string    `json:"id"`
+	State    string    `json:"state"`
+	Opened   time.Time `json:"opened,omitzero"`
+	Turnout  int       `json:"turnout"`
+	Audience string    `json:"audience,omitempty"`
+	// Rules and Attendance are those of a vote when it opened. Only a vote of the members has the latter.
+	Rules         *council.RulesView    `json:"rules,omitempty"`
+	Attendance    *procedure.Attendance `json:"attendance,omitempty"`
+	ByCastingVote bool                  `json:"by_casting_vote,omitempty"`
+	Cancellation  string                `json:"cancellation,omitempty"`
 	// Ballots are the caller's own, while the poll is open.
 	Ballots []ballotView `json:"ballots,omitempty"`
-	// Roll and Receipts are only in the view of a single closed vote.
-	Roll     []voterView       `json:"roll,omitempty"`
-	Receipts []*meetpb.Receipt `json:"receipts,omitempty"`
+	lists
+}
+
+// lists are in the view of a single closed vote. Hosts and co-hosts also get those of a running one, without choices.
+type lists struct {
+	Roll          []voterView       `json:"roll,omitempty"`
+	Absent        []voterView       `json:"absent,omitempty"`
+	NotTakingPart []voterView       `json:"not_taking_part,omitempty"`
+	Receipts      []*meetpb.Receipt `json:"receipts,omitempty"`
+	// Withheld is the number of entries whose participants the caller may not know.
+	Withheld int `json:"withheld,omitempty"`
 }
 
 type ballotView struct {
@@ -95,25 +50,45 @@ type ballotView struct {
 	Cast     bool   `json:"cast"`
 }
 
+// voterView has the fields of a meetpb.Voter.
 type voterView struct {
-	Name     string `json:"name"`
-	ProxyFor string `json:"proxy_for,omitempty"`
-	Voted    bool   `json:"voted"`
+	// Number is the ballot's place in the roll.
+	Number      int    `json:"number"`
+	Member      uint32 `json:"member,omitempty"`
+	Name        string `json:"name"`
+	ProxyFor    string `json:"proxy_for,omitempty"`
+	ProxyErased bool   `json:"proxy_erased,omitempty"`
+	Voted       bool   `json:"voted"`
 	// Choice is only set in a roll call.
-	Choice *uint32 `json:"choice,omitempty"`
+	Choice   *uint32 `json:"choice,omitempty"`
+	Matched  bool    `json:"matched,omitempty"`
+	InRoom   bool    `json:"in_room,omitempty"`
+	Recorded bool    `json:"recorded,omitempty"`
+	Hidden   bool    `json:"hidden,omitempty"`
 }
 
 func resultOf(p *meetpb.Poll) document.Vote {
+	outcome, _ := procedure.OutcomeOf(p)
 	return document.Vote{
 		Kind: kinds[p.Kind], Question: p.Question, Choices: p.Choices, Counts: p.Counts, Electorate: len(p.Roll),
+		Outcome: outcome,
 	}
 }
 
 func summarise(row pollRow) pollView {
 	p := row.Value
-	v := pollView{Vote: resultOf(p), ID: path.Base(row.ID), State: strings.ToLower(p.State.String())}
+	v := pollView{
+		Vote: resultOf(p), ID: path.Base(row.ID), State: strings.ToLower(p.State.String()), Cancellation: reasonOf(p),
+	}
+	_, v.ByCastingVote = procedure.OutcomeOf(p)
 	if p.OpenedMs != 0 {
-		v.Opened = time.UnixMilli(p.OpenedMs).UTC()
+		v.Opened, v.Audience = time.UnixMilli(p.OpenedMs).UTC(), strings.ToLower(p.Audience.String())
+	}
+	if p.Rules != nil {
+		v.Rules = new(council.ViewOf(p.Rules))
+	}
+	if procedure.OfMembers(p) {
+		v.Attendance = new(procedure.AttendanceOf(p))
 	}
 	for _, n := range p.Counts {
 		v.Turnout += int(n)
@@ -125,10 +100,10 @@ func summarise(row pollRow) pollView {
 func (s *Service) ownBallots(row pollRow, a rights.Attendee) (own []ballotView) {
 	table, prefix := s.ballotsOf(row)
 	for number := range max(len(row.Value.Roll), 1) {
-		if row.Value.Kind != meetpb.Poll_QUICK && row.Value.Roll[number].Person != a.Person() {
+		slot, entitled := slotOf(row.Value, a, ballot{Number: number})
+		if !entitled {
 			continue
 		}
-		slot, _ := slotOf(row.Value, a, number)
 		b := ballotView{Number: number}
 		_, b.Cast = table.Encoded(prefix + slot)
 		if row.Value.Kind != meetpb.Poll_QUICK {
@@ -139,75 +114,65 @@ func (s *Service) ownBallots(row pollRow, a rights.Attendee) (own []ballotView) 
 	return own
 }
 
-// maySee shows a poll to the hosts, and to those who were admitted when it ended or had a ballot in it.
-func (s *Service) maySee(c *webapi.Call, p *meetpb.Poll) bool {
-	switch {
-	case c.Role() == rights.Host:
-		return true
-	case p.State == meetpb.Poll_DRAFT:
-		return c.Role().Moderates()
-	case !c.Controls.IsCurrent(p.Round, p.OpenedMs):
-		return false
-	}
-	sinceMs := c.Controls.AdmittedSince(c.Standing, c.Proof, s.api.Now())
-	reader := disclosure.Recipient{Admitted: []disclosure.Period{{From: time.UnixMilli(sinceMs)}}}
-	item := disclosure.Item{Kind: disclosure.Message}
-	if p.ClosedMs != 0 {
-		item.Made = time.UnixMilli(p.ClosedMs)
-	}
-	isCaller := func(v *meetpb.Voter) bool { return v.Person == c.Pass.Attendee.Person() }
-	return disclosure.Allows(reader, item) || slices.ContainsFunc(p.Roll, isCaller)
+// overview is the response to GET /polls. It is the same whether or not polls exist that the caller may not see.
+type overview struct {
+	// Current is the poll that was opened last in this meeting.
+	Current *pollView `json:"current"`
+	// Earlier is true if the parameter "all" would add Others, which are the drafts and the earlier results.
+	Earlier bool       `json:"earlier,omitempty"`
+	Others  []pollView `json:"others,omitempty"`
 }
 
-// list returns the current poll. With the parameter "all", hosts and co-hosts also get the drafts and earlier results.
 func (s *Service) list(c *webapi.Call) (any, error) {
-	var out struct {
-		Current *pollView  `json:"current"`
-		Others  []pollView `json:"others,omitempty"`
+	r, all := s.readerOf(c), c.R.URL.Query().Has("all")
+	chairs := all && c.Role().Moderates()
+	read := s.agendaOf
+	if chairs { // they must see their own last change
+		if err := s.api.Limits.Action(c); err != nil {
+			return nil, err
+		}
+		read = s.readAgenda
 	}
-	last := s.latestOf(c.Meeting.Id)
-	if p := last.Value; p != nil && (isRunning(p) || c.Controls.IsCurrent(p.Round, p.OpenedMs)) && s.maySee(c, p) {
-		out.Current = new(s.current(c, last))
-	}
-	if !c.Role().Moderates() || !c.R.URL.Query().Has("all") {
-		return out, nil
-	}
-	if err := s.api.Limits.Action(c); err != nil {
-		return nil, err
-	}
-	rows := s.polls.List(c.Meeting.Id + "/")
-	slices.SortFunc(rows, byTime)
-	for _, row := range rows {
-		if s.maySee(c, row.Value) && (out.Current == nil || row.ID != last.ID) {
-			out.Others = append(out.Others, summarise(row))
+	a := read(c.Meeting.Id)
+	var out overview
+	for _, row := range slices.Backward(a.rows) {
+		switch p := row.Value; {
+		case !r.maySee(p):
+		case out.Current == nil && (isRunning(p) || c.Controls.IsCurrent(p.Round, p.OpenedMs)):
+			out.Current = new(s.current(r, row, a.turnout, chairs))
+		case all:
+			out.Earlier, out.Others = true, append(out.Others, summarise(row))
+		default:
+			out.Earlier = true
+			return out, nil
 		}
 	}
-	if out.Current != nil && last.Value.Kind == meetpb.Poll_QUICK && isRunning(last.Value) {
-		out.Current.Counts = s.liveCounts(last.pollRow)
-	}
+	slices.Reverse(out.Others)
 	return out, nil
 }
 
-// byTime puts the drafts first.
-func byTime(a, b pollRow) int {
-	return cmp.Or(cmp.Compare(a.Value.OpenedMs, b.Value.OpenedMs), cmp.Compare(a.Value.CreatedMs, b.Value.CreatedMs))
-}
-
-func (s *Service) current(c *webapi.Call, last latest) pollView {
-	v := summarise(last.pollRow)
-	if isRunning(last.Value) {
-		v.Turnout, v.Ballots = last.turnout, s.ownBallots(last.pollRow, c.Pass.Attendee)
+func (s *Service) current(r reader, row pollRow, turnout int, chairs bool) pollView {
+	v := summarise(row)
+	if !isRunning(row.Value) {
+		return v
+	}
+	v.Turnout, v.Ballots = turnout, s.ownBallots(row, r.Pass.Attendee)
+	if !chairs {
+		return v
+	}
+	table, prefix := s.ballotsOf(row)
+	if row.Value.Kind == meetpb.Poll_QUICK {
+		v.Counts = make([]uint32, len(row.Value.Choices))
+		for _, answer := range table.List(prefix) {
+			v.Counts[answer.Value.Choice]++
+		}
+	}
+	v.lists = r.listsOf(row.Value)
+	for i, voter := range v.Roll {
+		b, cast := table.Get(prefix + strconv.Itoa(voter.Number))
+		v.Roll[i].Voted, v.Roll[i].Recorded = cast, b.GetRecorded()
 	}
 	return v
-}
-
-func (s *Service) liveCounts(row pollRow) []uint32 {
-	counts := make([]uint32, len(row.Value.Choices))
-	table, prefix := s.ballotsOf(row)
-	for _, answer := range table.List(prefix) {
-		counts[answer.Value.Choice]++
-	}
-	return counts
 }
 
 // show adds the published lists of a closed vote.
@@ -215,21 +180,40 @@ func (s *Service) show(c *webapi.Call) (any, error) {
 	if err := s.api.Limits.Action(c); err != nil {
 		return nil, err
 	}
+	r := s.readerOf(c)
 	row, err := s.lookUp(c)
-	if err != nil || !s.maySee(c, row.Value) {
+	if err != nil || !r.maySee(row.Value) {
 		return nil, cmp.Or[error](err, errNoPoll)
 	}
-	p, v := row.Value, summarise(row)
-	if p.State != meetpb.Poll_CLOSED {
-		return v, nil
-	}
-	v.Receipts = p.Receipts
-	for _, voter := range p.Roll {
-		line := voterView{Name: voter.Name, ProxyFor: voter.ProxyFor, Voted: voter.Voted}
-		if p.Kind == meetpb.Poll_ROLL_CALL && voter.Voted {
-			line.Choice = &voter.Choice
-		}
-		v.Roll = append(v.Roll, line)
+	v := summarise(row)
+	if row.Value.State == meetpb.Poll_CLOSED && v.Outcome != document.Cancelled {
+		v.lists = r.listsOf(row.Value)
 	}
 	return v, nil
+}
+
+// listsOf names no other members while it withholds any, because the rest of a public list would be those.
+func (r reader) listsOf(p *meetpb.Poll) lists {
+	describe := func(voters []*meetpb.Voter) (views []voterView) {
+		for number, v := range voters {
+			view := voterView{
+				Number: number, Member: v.Member, Name: v.Name, ProxyFor: v.ProxyFor, ProxyErased: v.ProxyErased,
+				Voted: v.Voted, Matched: v.Matched, InRoom: v.InRoom, Recorded: v.Recorded, Hidden: v.Hidden,
+			}
+			if p.Kind == meetpb.Poll_ROLL_CALL && v.Voted {
+				view.Choice = &v.Choice
+			}
+			if r.mayKnowOf(v) {
+				views = append(views, view)
+			}
+		}
+		return views
+	}
+	l := lists{Roll: describe(p.Roll), Receipts: p.Receipts}
+	notTakingPart := describe(p.NotTakingPart)
+	l.Withheld = len(p.Roll) - len(l.Roll) + len(p.NotTakingPart) - len(notTakingPart)
+	if l.Withheld == 0 {
+		l.Absent, l.NotTakingPart = describe(p.Absent), notTakingPart
+	}
+	return l
 }

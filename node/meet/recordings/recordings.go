@@ -68,7 +68,7 @@ func (s *Service) start(ctx context.Context, room string) error {
 	}
 	own, _, err := s.running(ctx, room)
 	if len(own) > 1 { // another host started one through another node; both nodes keep the same one
-		return s.stop(ctx, own[1:])
+		return StopAll(ctx, s.call, own[1:])
 	}
 	return err
 }
@@ -82,12 +82,13 @@ func (s *Service) Stop(ctx context.Context, room string) error {
 	case len(own) == 0 && external:
 		return ErrExternal
 	}
-	return s.stop(ctx, own)
+	return StopAll(ctx, s.call, own)
 }
 
-func (s *Service) stop(ctx context.Context, ids []string) error {
+// StopAll stops egresses, which may have ended already.
+func StopAll(ctx context.Context, call api.Invoker, ids []string) error {
 	for _, id := range ids {
-		_, err := api.StopEgress.Call(ctx, s.call, &livekit.StopEgressRequest{EgressId: id})
+		_, err := api.StopEgress.Call(ctx, call, &livekit.StopEgressRequest{EgressId: id})
 		if err != nil && status.Code(err) != codes.FailedPrecondition { // which means that it has just ended
 			return err
 		}
@@ -100,7 +101,7 @@ func (s *Service) running(ctx context.Context, room string) (own []string, exter
 	list, err := s.listEgress(ctx, room)
 	for _, info := range list {
 		switch {
-		case !Running(info):
+		case !Running(info), OnlyStreams(info):
 		case IsOwn(info):
 			own = append(own, info.EgressId)
 		default:
@@ -127,17 +128,37 @@ func Interrupted(list []*livekit.EgressInfo) string {
 		case !IsOwn(info):
 		case Running(info):
 			return ""
-		case cmp.Or(info.StartedAt, info.UpdatedAt) >= cmp.Or(latest.GetStartedAt(), latest.GetUpdatedAt()):
+		case StartOf(info) >= StartOf(latest):
 			latest = info
 		}
 	}
-	// A recording whose node is down has no details until another node has taken it over.
-	why := latest.GetDetails() // the reason can be followed by a list of missing media
-	stopped := why == "" || strings.HasPrefix(why, statemachine.ReasonStopped.Details())
-	if latest.GetStatus() == livekit.EgressStatus_EGRESS_FAILED || !stopped {
-		return latest.EgressId
+	if WasStopped(latest) {
+		return ""
 	}
-	return ""
+	return latest.EgressId
+}
+
+// StartOf orders egresses, including one that has failed before it started. It is 0 for nil.
+func StartOf(info *livekit.EgressInfo) int64 { return cmp.Or(info.GetStartedAt(), info.GetUpdatedAt()) }
+
+// WasStopped reports whether an egress that is no longer running has ended because someone asked for it.
+func WasStopped(info *livekit.EgressInfo) bool {
+	// One whose node is down has no details until another node has taken it over.
+	why := info.GetDetails() // the reason can be followed by a list of missing media
+	stopped := why == "" || strings.HasPrefix(why, statemachine.ReasonStopped.Details())
+	return stopped && info.GetStatus() != livekit.EgressStatus_EGRESS_FAILED
+}
+
+// OnlyStreams reports whether an egress is a room composite with one live stream, and stores no video.
+func OnlyStreams(info *livekit.EgressInfo) bool {
+	q := info.GetRoomComposite()
+	outputs := q.GetStreamOutputs()
+	return len(outputs) == 1 && len(outputs[0].Urls) == 1 && len(q.FileOutputs)+len(q.SegmentOutputs) == 0
+}
+
+// IsStreaming reports whether an egress is running and has a live stream.
+func IsStreaming(info *livekit.EgressInfo) bool {
+	return Running(info) && len(info.StreamResults)+len(info.GetRoomComposite().GetStreamOutputs()) > 0
 }
 
 // IsOwn reports whether a recording belongs to the hosts, because it is written to their meeting's directory.

@@ -84,11 +84,14 @@ func (s *Routes) Deleted(room string) bool {
 	return ok && s.API.Directory.Deleted(id)
 }
 
-// notices tells a visitor who has not joined yet whether their room is being recorded or transcribed, and whether
-// the meeting lists its participants.
+// notices tells a visitor, even before they join, whether their room is being recorded, streamed or transcribed,
+// and whether the meeting lists its participants.
 func (s *Routes) notices(c *webapi.Call) (any, error) {
 	active := s.Egress(&livekit.ListEgressRequest{RoomName: c.Here, Active: true}).GetItems()
-	out := map[string]bool{"recording": slices.ContainsFunc(active, Running), "attendance": c.Meeting.Attendance}
+	out := map[string]bool{
+		"recording": slices.ContainsFunc(active, Running), "streaming": slices.ContainsFunc(active, IsStreaming),
+		"attendance": c.Meeting.Attendance,
+	}
 	if s.Transcriber.Enabled() {
 		o, on := s.Transcriber.Requested(c.Here)
 		out["subtitles"], out["transcript"], out["minutes"] = on, o.Transcript, o.Minutes

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"maille/node/room/disclosure"
 	meetpb "maille/proto/meet"
 )
 
@@ -269,6 +270,21 @@ func (c Controls) AdmittedSince(s Standing, p Proof, now time.Time) int64 {
 		return p.AdmittedMs
 	}
 	return max(s.Admission.GetMadeMs(), s.Removal.GetMadeMs(), c.Lock.GetMadeMs(), c.Screening.GetMadeMs())
+}
+
+// AdmittedPeriods returns the times during which an attendee who is now admitted was not kept out. Unlike
+// AdmittedSince, it has those before the first lock, and those of a co-host, whom no lock keeps out.
+func (c Controls) AdmittedPeriods(s Standing, p Proof, now time.Time) []disclosure.Period {
+	periods := []disclosure.Period{{From: time.UnixMilli(c.AdmittedSince(s, p, now))}}
+	if c.Role(s) == Cohost {
+		periods = append(periods, disclosure.Period{From: time.UnixMilli(s.Cohost.MadeMs)})
+	}
+	if locks := History(c.Lock); len(locks) > 0 && len(locks) < historyLimit {
+		c.Lock = nil
+		periods = append(periods,
+			disclosure.Period{From: time.UnixMilli(c.AdmittedSince(s, p, now)), Until: time.UnixMilli(locks[0])})
+	}
+	return periods
 }
 
 // spans reports whether the holder's session was running at the given time.

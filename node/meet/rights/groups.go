@@ -1,6 +1,7 @@
 package rights
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -48,7 +49,41 @@ func HasGroup(groups *meetpb.Groups, id string) bool {
 	return slices.ContainsFunc(groups.GetGroups(), func(g *meetpb.Group) bool { return g.Id == id })
 }
 
+// HomeGroup returns the ID of a person's group among those that were opened last, or "". Unlike Group, it stays the
+// same while they visit the main room, or a host any room, and after the groups have closed.
+func (c Controls) HomeGroup(s Standing) string {
+	switch {
+	case s.Assignment.GetMadeMs() <= c.Groups.GetOpenedMs():
+		return c.Groups.GetMembers()[s.Attendee.Person()]
+	case c.Role(s).Moderates():
+		return s.Assignment.Home
+	}
+	return cmp.Or(s.Assignment.Home, s.Assignment.Group)
+}
+
 // MayChooseGroup reports whether a person may move between the open groups and the main room.
 func (c Controls) MayChooseGroup(s Standing) bool {
 	return c.Groups.GetChoose() || c.Role(s).Moderates()
+}
+
+// MayEnterGroup reports whether a person may go to one group by themselves, or to the main room for "".
+func (c Controls) MayEnterGroup(s Standing, id string) bool {
+	return c.MayChooseGroup(s) || c.Groups.GetMayReturn() && (id == "" || id == c.HomeGroup(s))
+}
+
+// Companions returns those of a party who go along when one of them changes rooms. A host moves the whole party. If
+// someone goes by themselves, the interpreters follow unless another member of the party still needs them where they
+// are.
+func (c Controls) Companions(mover Standing, others []Standing, byHost bool, now time.Time) (along []Attendee) {
+	for _, other := range others {
+		needsThem := func(s Standing) bool {
+			return !c.InForce(s.Interpreter) && c.Group(s, now) == c.Group(other, now)
+		}
+		follows := c.InForce(other.Interpreter) && !c.InForce(mover.Interpreter) &&
+			!slices.ContainsFunc(others, needsThem)
+		if byHost || follows {
+			along = append(along, other.Attendee)
+		}
+	}
+	return along
 }

@@ -60,9 +60,11 @@ var rules = map[string]Audience{
 	"POST /rtc/chat":   Members,
 
 	"GET ~/groups":          Members,
-	"POST ~/groups/choose":  Members, // if Controls.MayChooseGroup
+	"POST ~/groups/choose":  Members, // if Controls.MayEnterGroup
 	"POST ~/groups/help":    Members,
 	"POST ~/groups/open":    Moderators,
+	"POST ~/groups/add":     Moderators,
+	"POST ~/groups/return":  Moderators,
 	"POST ~/groups/assign":  Moderators,
 	"POST ~/groups/timer":   Moderators,
 	"POST ~/groups/message": Moderators,
@@ -76,8 +78,18 @@ var rules = map[string]Audience{
 	"POST ~/polls":               Moderators,
 	"POST ~/polls/{item}/open":   Moderators,
 	"POST ~/polls/{item}/close":  Moderators,
+	"POST ~/polls/{item}/cancel": Moderators,
+	"POST ~/polls/{item}/record": Moderators,
 	"DELETE ~/polls/{item}":      Moderators, // a co-host can only delete a draft
 	"GET ~/poll-report":          Hosts,
+
+	"GET ~/council":          Moderators,
+	"POST ~/council/sitting": Moderators,
+	"POST ~/council/members": Hosts,
+	"POST ~/council/rules":   Hosts,
+
+	"POST ~/stream/start": Hosts,
+	"POST ~/stream/stop":  Moderators, // a clerk must be able to close a session
 
 	"POST ~/admit":           Moderators,
 	"POST ~/refuse":          Moderators,

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode"
 
 	"maille/node/config"
+	"maille/node/meet/names"
 )
 
 const (
@@ -124,20 +124,10 @@ func InDomain(email, pattern string) bool {
 	if domain == "" || strings.Contains(domain, "@") {
 		return false
 	}
-	domain, pattern = LowerASCII(domain), bareDomain(pattern)
+	domain, pattern = names.LowerASCII(domain), bareDomain(pattern)
 	return domain == pattern || strings.HasPrefix(pattern, "*.") && strings.HasSuffix(domain, pattern[1:])
 }
 
 func bareDomain(pattern string) string {
-	return LowerASCII(strings.TrimPrefix(strings.TrimPrefix(pattern, "*@"), "@"))
-}
-
-// LowerASCII differs from strings.ToLower, which turns some other letters into ASCII ones, such as İ into i.
-func LowerASCII(s string) string {
-	return strings.Map(func(r rune) rune {
-		if r > unicode.MaxASCII {
-			return r
-		}
-		return unicode.ToLower(r)
-	}, s)
+	return names.LowerASCII(strings.TrimPrefix(strings.TrimPrefix(pattern, "*@"), "@"))
 }

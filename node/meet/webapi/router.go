@@ -36,7 +36,10 @@ const (
 	BallotPath = "/ballot"
 )
 
-var listRoutes = []string{"/groups/open", "/groups/plan", "/polls/{item}/open"}
+var listRoutes = []string{
+	"/groups/open", "/groups/plan", "/polls/{item}/open", "/polls/{item}/record", "/council/members",
+	"/council/sitting",
+}
 
 // Router also holds what all parts of the service read. Its fields must be set before the node starts.
 type Router struct {

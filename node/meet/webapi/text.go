@@ -4,6 +4,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"maille/node/meet/names"
 )
 
 // The lengths that fit a tile and a page header, in characters.
@@ -29,6 +31,9 @@ func CleanText(what, text string, limit int) (string, error) {
 	}
 	return text, nil
 }
+
+// ReadNames reads a pasted list of people.
+func ReadNames(list string) names.List { return names.Read(list, OneLine, NameLimit) }
 
 // Truncate returns the first limit characters.
 func Truncate(text string, limit int) string {

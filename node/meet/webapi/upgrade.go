@@ -13,34 +13,45 @@ import (
 	"maille/relay/fault"
 )
 
-// A node of v1.2.0 would admit a removed participant to a group, and let a caller's secret vote reach the room.
+// Upgrade is a feature that is unsafe beside the nodes of an earlier release.
+type Upgrade struct {
+	// method is answered by the nodes that know the feature. The others return cluster.ErrAbsent.
+	method  cluster.Method[*emptypb.Empty, *emptypb.Empty]
+	refusal string
+}
 
-// upgradedMethod is answered by the nodes that know groups and polls. The others return cluster.ErrAbsent.
-const upgradedMethod cluster.Method[*emptypb.Empty, *emptypb.Empty] = "KnowsGroupsAndPolls"
+var (
+	// GroupsAndPolls exists because a node of v1.2.0 would admit a removed participant to a group, and let a caller's
+	// secret vote reach the room.
+	GroupsAndPolls = Upgrade{"KnowsGroupsAndPolls", "groups and polls need all nodes upgraded beyond v1.2.0"}
+	// Councils exists because a node of v1.3.0 would show every vote to everyone, open a forbidden secret one, and
+	// leave members out of an erasure.
+	Councils = Upgrade{
+		"KnowsCouncils", "members, rules and a limited audience need all nodes upgraded beyond v1.3.0",
+	}
+)
 
 // askTimeout is how long a host waits for another node.
 const askTimeout = 2 * time.Second
 
-var errUpgrade = Fail(http.StatusConflict, "upgrade_needed",
-	"groups and polls need all nodes upgraded beyond v1.2.0")
-
-// ConfirmUpgrade makes this node pass the RequireUpgrade of the others.
-func (rt *Router) ConfirmUpgrade() {
+// ConfirmUpgrades makes this node pass the RequireUpgrade of the others.
+func (rt *Router) ConfirmUpgrades() {
 	confirm := func(_ context.Context, _ cluster.Scope, q *emptypb.Empty) (*emptypb.Empty, error) { return q, nil }
-	upgradedMethod.Serve(rt.Deps.Cluster, confirm)
+	GroupsAndPolls.method.Serve(rt.Deps.Cluster, confirm)
+	Councils.method.Serve(rt.Deps.Cluster, confirm)
 }
 
-// RequireUpgrade fails if a node that answers does not know groups and polls.
-func (rt *Router) RequireUpgrade(ctx context.Context) error {
+// RequireUpgrade fails if a node that answers does not know a feature.
+func (rt *Router) RequireUpgrade(ctx context.Context, u Upgrade) error {
 	var older atomic.Bool
 	rt.AskNodes(ctx, func(ctx context.Context, node string) {
-		_, err := upgradedMethod.Call(ctx, rt.Deps.Cluster, node, cluster.Scope{}, new(emptypb.Empty))
+		_, err := u.method.Call(ctx, rt.Deps.Cluster, node, cluster.Scope{}, new(emptypb.Empty))
 		if errors.Is(err, cluster.ErrAbsent) {
 			older.Store(true)
 		}
 	})
 	if older.Load() {
-		return errUpgrade
+		return Fail(http.StatusConflict, "upgrade_needed", u.refusal)
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ const (
 	Heading
 	Notice
 	Item // of a list
+	Subheading
 )
 
 // Style is the emphasis of a span.
@@ -72,7 +73,7 @@ func (d *Document) Markdown() []byte {
 			mark := [...]string{Bold: "**", Italic: "*"}[s.Style]
 			spans = append(spans, mark+EscapeMarkdown(s.Text)+mark)
 		}
-		b.WriteString([...]string{Title: "# ", Heading: "## ", Notice: "> ", Item: "- "}[p.Kind])
+		b.WriteString([...]string{Title: "# ", Heading: "## ", Subheading: "### ", Notice: "> ", Item: "- "}[p.Kind])
 		b.WriteString(strings.Join(spans, " ") + "\n")
 	}
 	return b.Bytes()

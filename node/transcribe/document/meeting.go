@@ -53,13 +53,8 @@ func New(language, name string, m Meeting) *Document {
 	if m.Title != "" {
 		d.Continue(Plain, "– "+m.Title)
 	}
-	if t := m.Started; !t.IsZero() {
-		month := strings.Fields(l.months)[t.Month()-1]
-		date := fmt.Sprintf(l.date, t.Day(), month, t.Year(), t.Format("15:04"), t.Format("MST"))
-		if language == "fr" && t.Day() == 1 {
-			date = "1er" + date[1:]
-		}
-		d.Add(Body, date)
+	if !m.Started.IsZero() {
+		d.Add(Body, d.Date(m.Started))
 	}
 	if len(m.Participants) > 0 {
 		d.Add(Body)
@@ -67,4 +62,15 @@ func New(language, name string, m Meeting) *Document {
 		d.Continue(Plain, strings.Join(m.Participants, ", "))
 	}
 	return d
+}
+
+// Date returns a date and a time of day in the document's language.
+func (d *Document) Date(t time.Time) string {
+	l := locales[d.Language]
+	month := strings.Fields(l.months)[t.Month()-1]
+	date := fmt.Sprintf(l.date, t.Day(), month, t.Year(), t.Format("15:04"), t.Format("MST"))
+	if d.Language == "fr" && t.Day() == 1 {
+		return "1er" + date[1:]
+	}
+	return date
 }

@@ -61,11 +61,12 @@ func (d *Document) content() string {
 			b.WriteString(`<text:list text:style-name="Bullets">`)
 		}
 		fmt.Fprintf(&b, [...]string{
-			Body:    `<text:p text:style-name="Text_20_body">%s</text:p>`,
-			Title:   `<text:p text:style-name="Title">%s</text:p>`,
-			Heading: `<text:h text:style-name="Heading_20_1" text:outline-level="1">%s</text:h>`,
-			Notice:  `<text:p text:style-name="Notice">%s</text:p>`,
-			Item:    `<text:list-item><text:p text:style-name="Text_20_body">%s</text:p></text:list-item>`,
+			Body:       `<text:p text:style-name="Text_20_body">%s</text:p>`,
+			Title:      `<text:p text:style-name="Title">%s</text:p>`,
+			Heading:    `<text:h text:style-name="Heading_20_1" text:outline-level="1">%s</text:h>`,
+			Subheading: `<text:h text:style-name="Heading_20_2" text:outline-level="2">%s</text:h>`,
+			Notice:     `<text:p text:style-name="Notice">%s</text:p>`,
+			Item:       `<text:list-item><text:p text:style-name="Text_20_body">%s</text:p></text:list-item>`,
 		}[p.Kind], p.xml())
 		if isItem(i) && !isItem(i+1) {
 			b.WriteString(`</text:list>`)

@@ -20,6 +20,12 @@
       <style:paragraph-properties fo:margin-top="6mm" fo:margin-bottom="2mm" fo:keep-with-next="always"/>
       <style:text-properties fo:font-size="13pt" fo:font-weight="bold"/>
     </style:style>
+    <style:style style:name="Heading_20_2" style:display-name="Heading 2" style:family="paragraph"
+        style:default-outline-level="2">
+      <style:paragraph-properties fo:margin-top="7mm" fo:margin-bottom="2mm" fo:keep-with-next="always"
+          fo:padding-top="2mm" fo:border-top="0.5pt solid #888888"/>
+      <style:text-properties fo:font-size="12pt" fo:font-weight="bold"/>
+    </style:style>
     <style:style style:name="Notice" style:family="paragraph">
       <style:paragraph-properties fo:margin-top="2mm" fo:margin-bottom="4mm"/>
       <style:text-properties fo:font-size="9pt" fo:font-style="italic" fo:color="#555555"/>

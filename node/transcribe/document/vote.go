@@ -2,6 +2,7 @@ package document
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -16,6 +17,18 @@ const (
 	SecretVote VoteKind = "secret"
 )
 
+// Outcome is what a formal vote has decided.
+type Outcome string
+
+// The values appear in stored minutes and in the API.
+const (
+	Adopted  Outcome = "adopted"
+	Rejected Outcome = "rejected"
+	NoQuorum Outcome = "no_quorum"
+	// Cancelled is also possible for a quick poll. It has no counts.
+	Cancelled Outcome = "cancelled"
+)
+
 // Vote is the result of a poll or a formal vote. It names nobody.
 type Vote struct {
 	Kind     VoteKind `json:"kind"`
@@ -26,6 +39,8 @@ type Vote struct {
 	Electorate int      `json:"electorate,omitempty"`
 	// Open means that it was not counted yet when the document was written, and so has no Counts.
 	Open bool `json:"open,omitempty"`
+	// Outcome is empty for a quick poll, and for a vote that v1.3.0 has opened.
+	Outcome Outcome `json:"outcome,omitempty"`
 }
 
 // VoteTexts are the fixed words of a result in one language.
@@ -37,6 +52,8 @@ type VoteTexts struct {
 	kinds, choices string
 	// open takes the place of the counts.
 	open string
+	// outcomes are separated by commas, in the order of the constants.
+	outcomes string
 }
 
 var voteTexts = map[string]VoteTexts{
@@ -44,31 +61,37 @@ var voteTexts = map[string]VoteTexts{
 		"Abstimmungen", "Stimmberechtigte", "Abgegebene Stimmen", ":",
 		"Umfrage,namentliche Abstimmung,geheime Abstimmung", "Ja,Nein,Enthaltung",
 		"Bei Erstellung dieses Dokuments noch nicht ausgezählt",
+		"Angenommen,Abgelehnt,Nicht beschlussfähig,Ohne Auszählung abgebrochen",
 	},
 	"en": {
 		"Polls and votes", "Entitled to vote", "Ballots cast", ":",
 		"poll,roll call,secret ballot", "For,Against,Abstain",
 		"Not yet counted when this document was written",
+		"Adopted,Rejected,No quorum,Cancelled without a count",
 	},
 	"es": {
 		"Votaciones", "Con derecho a voto", "Votos emitidos", ":",
 		"encuesta,votación nominal,votación secreta", "A favor,En contra,Abstención",
 		"Sin escrutar cuando se redactó este documento",
+		"Aprobado,Rechazado,Sin cuórum,Anulado sin escrutinio",
 	},
 	"fr": {
 		"Sondages et votes", "Inscrits", "Votants", " :",
 		"sondage,vote nominal,vote à bulletin secret", "Pour,Contre,Abstention",
 		"Pas encore dépouillé lors de la rédaction de ce document",
+		"Adopté,Rejeté,Quorum non atteint,Annulé sans dépouillement",
 	},
 	"it": {
 		"Votazioni", "Aventi diritto", "Votanti", ":",
 		"sondaggio,voto nominale,voto segreto", "Favorevoli,Contrari,Astenuti",
 		"Scrutinio non ancora effettuato alla stesura di questo documento",
+		"Approvato,Respinto,Numero legale non raggiunto,Annullato senza scrutinio",
 	},
 	"nl": {
 		"Stemmingen", "Stemgerechtigden", "Uitgebrachte stemmen", ":",
 		"peiling,hoofdelijke stemming,geheime stemming", "Voor,Tegen,Onthouding",
 		"Nog niet geteld toen dit document werd opgesteld",
+		"Aangenomen,Verworpen,Geen quorum,Geannuleerd zonder telling",
 	},
 }
 
@@ -78,6 +101,19 @@ func (d *Document) VoteTexts() VoteTexts { return voteTexts[d.Language] }
 // Choices returns the choices of a formal vote.
 func (t VoteTexts) Choices() []string { return strings.Split(t.choices, ",") }
 
+// Kind returns the name of a kind, in lower case.
+func (t VoteTexts) Kind(kind VoteKind) string {
+	return strings.Split(t.kinds, ",")[map[VoteKind]int{RollCall: 1, SecretVote: 2}[kind]]
+}
+
+// Outcome returns "" for a value that is not one of the constants.
+func (t VoteTexts) Outcome(o Outcome) string {
+	if i := slices.Index([]Outcome{Adopted, Rejected, NoQuorum, Cancelled}, o); i >= 0 {
+		return strings.Split(t.outcomes, ",")[i]
+	}
+	return ""
+}
+
 // AddVotes appends a section with results, if there are any.
 func (d *Document) AddVotes(votes []Vote) {
 	if len(votes) > 0 {
@@ -86,15 +122,18 @@ func (d *Document) AddVotes(votes []Vote) {
 	for _, v := range votes {
 		d.Add(Body)
 		d.Continue(Bold, v.Question)
+		d.Continue(Plain, "("+d.VoteTexts().Kind(v.Kind)+")")
 		d.AddResult(v)
 	}
 }
 
-// AddResult continues the last paragraph with the kind of a vote, and appends its counts.
+// AddResult appends the counts and the outcome of a vote.
 func (d *Document) AddResult(v Vote) {
 	t := d.VoteTexts()
-	kind := map[VoteKind]int{RollCall: 1, SecretVote: 2}[v.Kind]
-	d.Continue(Plain, "("+strings.Split(t.kinds, ",")[kind]+")")
+	if v.Outcome == Cancelled {
+		d.Add(Item, t.Outcome(v.Outcome))
+		return
+	}
 	choices, cast := v.Choices, uint32(0)
 	if v.Kind != QuickPoll {
 		choices = t.Choices()
@@ -110,5 +149,9 @@ func (d *Document) AddResult(v Vote) {
 	d.Add(Item, t.Ballots+t.Colon, fmt.Sprint(cast))
 	for i, n := range v.Counts[:min(len(v.Counts), len(choices))] {
 		d.Add(Item, choices[i]+t.Colon, fmt.Sprint(n))
+	}
+	if outcome := t.Outcome(v.Outcome); outcome != "" {
+		d.Add(Item)
+		d.Continue(Bold, outcome)
 	}
 }

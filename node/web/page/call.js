@@ -18,6 +18,7 @@ import { loadPreferences, savePreferences } from "./state/preferences.js";
 import { observeConnection } from "./state/problems.js";
 import { react } from "./state/reactions.js";
 import { announceArrivals, devicesChanged, roomChanged } from "./state/room.js";
+import { resumeSubtitles } from "./state/subtitles.js";
 import { FloatingWindow } from "./ui/call/floating.js";
 import { connectWindow, setFullScreen } from "./ui/call/window.js";
 import { draw, focus } from "./ui/render.js";
@@ -133,6 +134,7 @@ export class Call extends CallStore {
       case "attributes": return session.send({ updateMetadata: { attributes: effect.attributes } });
       case "listAll": return session.listAll();
       case "takeAudio": return this.audio.take();
+      case "resumeSubtitles": return resumeSubtitles(this, this.startSubtitles);
       case "cue": return playCue(effect.name, controller);
       case "chime": return chime(controller);
       case "focus": return focus(...effect.ids);
@@ -143,6 +145,12 @@ export class Call extends CallStore {
           session.watch(this.state.stage.sizes);
         }, WATCH_DELAY);
     }
+  }
+
+  /** Asks for a transcription of the room, or is undefined if the page cannot. */
+  get startSubtitles() {
+    const start = this.extension.startSubtitles;
+    return start && (() => start(this));
   }
 
   parts() { return this.feature?.parts?.() ?? {}; }

@@ -1,5 +1,5 @@
 // @ts-check
-// Writes an attendance list as a CSV file for a spreadsheet.
+// An attendance list as the rows of a spreadsheet.
 
 /** @typedef {{attendee: string, name?: string, joined_s: number, left_s?: number}} Visit */
 
@@ -23,11 +23,3 @@ export function attendanceRows(visits, label) {
   return [...days.values()].map(({ first, left, seconds }) =>
     [first.name ?? "", label(first.attendee.split("-")[0]), localTime(first.joined_s), ...left ? [localTime(left), String(Math.round(seconds / 60))] : ["", ""]]);
 }
-
-/**
- * Excel needs the byte order mark, and would run a name that starts like a formula.
- * @param {string[][]} rows
- * @param {string} separator
- */
-export const csv = (rows, separator) =>
-  `\ufeff${rows.map((row) => row.map((cell) => `"${cell.replace(/^[=+\-@]/, "'$&").replaceAll('"', '""')}"`).join(separator)).join("\r\n")}\r\n`;

@@ -28,12 +28,12 @@ function waitingReason({ reason, no_host: noHost, held }) {
 }
 
 /**
- * @param {{recording: boolean, subtitles: boolean, transcript: boolean, minutes: boolean, attendance: boolean}} notices
+ * @param {Record<"recording" | "streaming" | "subtitles" | "transcript" | "minutes" | "attendance", boolean>} notices
  *   the response of the route /notices
  */
 function describeNotices(notices) {
-  const { recording, transcribing } =
-    privacyNotices(notices.recording, { ...notices, state: notices.subtitles ? "running" : "stopped" });
+  const { recording, transcribing } = privacyNotices({ recording: notices.recording, streamed: notices.streaming },
+    { ...notices, state: notices.subtitles ? "running" : "stopped" });
   return [recording, transcribing, notices.attendance && t("attendanceNotice")].filter(Boolean).join(" ");
 }
 

@@ -6,6 +6,7 @@ import { cue, notify, ring } from "../../../web/page/state/notices.js";
 import { Store } from "../../../web/page/state/store.js";
 import { Feed } from "./feed.js";
 import { titleOf } from "./format.js";
+import { groupOfRoom } from "./groups/room.js";
 import { HostControls, reportedValues } from "./hostcontrols.js";
 import { offersFor } from "./offers.js";
 import { describeRestrictions, hasNewKnock } from "./waitingroom.js";
@@ -26,14 +27,19 @@ import { describeRestrictions, hasNewKnock } from "./waitingroom.js";
  * @property {Visitor[]} waiting
  * @property {Visitor[]} [removed]
  * @property {string} [interrupted_recording] the ID of one that has stopped by itself
+ * @property {boolean} [recording] unlike the room's own flag, it is false for a stream alone
+ * @property {Stream} [stream]
+ *
+ * @typedef {{state: "off" | "connecting" | "live" | "retrying" | "failed", id?: string, servers?: string[]}} Stream
  *
  * @typedef {object} State
  * @property {Status} status
  * @property {boolean} known the server has sent the status
  * @property {string} interruption the ID of the interrupted recording that the user is told of, or ""
+ * @property {string} knownFailure the ID of a failed stream that needs no mention, or ""
  *
  * @typedef {object} Abandoned what the last host would leave behind
- * @property {boolean} storing a recording or a transcript
+ * @property {boolean} storing a recording, a stream or a transcript
  * @property {string} restrictions
  */
 
@@ -46,6 +52,7 @@ import { describeRestrictions, hasNewKnock } from "./waitingroom.js";
 function statusReceived(state, status) {
   const id = status.interrupted_recording ?? "";
   if (state.known && id !== (state.status.interrupted_recording ?? "")) state.interruption = id;
+  if (!state.known && status.stream?.state === "failed") state.knownFailure = status.stream.id ?? "";
   Object.assign(state, { status, known: true });
 }
 
@@ -64,7 +71,7 @@ export class Moderation extends Store {
    */
   constructor(context, call) {
     const status = { meeting: context.meeting, locked: false, screen_share: true, waiting: [] };
-    super({ status, known: false, interruption: "" });
+    super({ status, known: false, interruption: "", knownFailure: "" });
     this.context = context;
     this.call = call;
     this.#feed = new Feed(context.client, call, {
@@ -92,12 +99,13 @@ export class Moderation extends Store {
 
   /** @param {Status} status */
   #receive(status) {
-    const { call, state: before } = this, title = titleOf(status.meeting);
+    const { call, state: before, streamWarning: warned } = this, title = titleOf(status.meeting);
     if (!this.moderates) return; // the user has lost their role since the request
     this.update(statusReceived, status);
     this.controls.follow();
     if (hasNewKnock(status.waiting, before.status.waiting)) call.update(cue, "knock");
     if (this.state.interruption && this.state.interruption !== before.interruption) call.update(ring);
+    if (this.streamWarning && this.streamWarning !== warned) call.update(cue, "knock");
     if (title !== call.state.meeting.title) call.update(({ meeting }) => { meeting.title = title; });
   }
 
@@ -147,19 +155,47 @@ export class Moderation extends Store {
     this.call.update(notify, confirmation);
   }
 
-  toggleRecording() {
-    return this.#feed.command(this.call.state.room.recording ? "/recording/stop" : "/recording/start");
+  /** @returns {Stream} */
+  get stream() { return this.state.status.stream ?? { state: "off" }; }
+
+  get streaming() { return this.stream.state !== "off" && this.stream.state !== "failed"; }
+
+  /** The room reports a change sooner, but takes a stream for a recording, and knows nothing of another room's. */
+  get recording() {
+    const { room } = this.call.state;
+    return this.streaming || groupOfRoom(room.name) ? Boolean(this.state.status.recording) : room.recording;
   }
+
+  /**
+   * What hosts must know about the stream. A lock or the waiting room does not keep the public out.
+   * @returns {"" | "streamFailed" | "streamRetrying" | "streamContinues"} the key of a text
+   */
+  get streamWarning() {
+    const { status: { locked, waiting }, knownFailure } = this.state, { state, id } = this.stream;
+    if (!this.moderates) return "";
+    if (this.streaming && (locked || waiting.some(({ held }) => held))) return "streamContinues";
+    return state === "retrying" ? "streamRetrying" : state === "failed" && id !== knownFailure ? "streamFailed" : "";
+  }
+
+  dismissStreamFailure() { this.set({ knownFailure: this.stream.id ?? "" }); }
+
+  /** @param {{server: string, key: string}} destination */
+  startStream(destination) { return this.#feed.command("/stream/start", destination); }
+
+  stopStream() { return this.#feed.command("/stream/stop"); }
+
+  toggleRecording() { return this.#feed.command(this.recording ? "/recording/stop" : "/recording/start"); }
 
   endMeeting() { return this.context.client.post("/end"); }
 
   unlock() { return this.context.client.post("/lock", { on: false }); }
 
-  /** Stops the recording and the transcript. Subtitles continue. */
+  /** Stops the recording, the stream and the transcript. Subtitles continue. */
   async stopStoring() {
-    const { client } = this.context, { room, subtitles: { status } } = this.call.state;
+    const { client } = this.context, { status } = this.call.state.subtitles;
     if (status.transcript) await client.post("/transcription", { on: true, language: status.language });
-    if (room.recording) await client.post("/recording/stop");
+    if (this.recording) await client.post("/recording/stop");
+    if (this.streaming) await client.post("/stream/stop");
   }
 
   /**
@@ -167,10 +203,11 @@ export class Moderation extends Store {
    * @returns {Abandoned | undefined} undefined if the user can leave without a question
    */
   abandonedByLeaving(inGroups) {
-    const { room: { self, participants, recording, recovering }, subtitles } = this.call.state;
+    const { room: { self, participants, recovering }, subtitles } = this.call.state;
     const others = [...participants.values()].filter(({ identity }) => identity !== self.identity);
     if (!self.role || recovering || others.some(({ role }) => role)) return undefined;
-    const storing = recording || subtitles.status.transcript, restrictions = describeRestrictions(this.state.status);
+    const storing = this.recording || this.streaming || subtitles.status.transcript;
+    const restrictions = describeRestrictions(this.state.status);
     return others.length || storing || restrictions || inGroups ? { storing, restrictions } : undefined;
   }
 }

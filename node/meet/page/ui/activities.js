@@ -1,9 +1,10 @@
 // @ts-check
-// The screen on which hosts prepare groups and polls, and get the results.
+// The screen on which hosts prepare members, groups and polls, and get the results.
 import { t } from "../../../web/page/i18n.js";
 import { actionButton, box, feedbackArea, heading, hint } from "../../../web/page/ui/widgets.js";
 import { GroupPlan } from "../state/groups/plan.js";
 import { PollArchive } from "../state/polls/archive.js";
+import { councilCard } from "./council/card.js";
 import { saveFile } from "./download.js";
 import { planCard } from "./groups/plancard.js";
 import { hostScreen } from "./hostscreen.js";
@@ -13,10 +14,14 @@ import { showScreen } from "./shell.js";
 /** @param {import("../state/context.js").MeetingContext} context */
 export async function showActivities(context) {
   const plan = new GroupPlan(context.client), archive = new PollArchive(context);
-  await Promise.all([plan.load(), archive.load()]);
+  const readCouncil = () => archive.agenda.readCouncil();
+  // A node of v1.3.0 lacks the route, which must not take the groups and the polls with it.
+  const [council] = await Promise.all([readCouncil().catch(() => undefined), plan.load(), archive.load()]);
   if (context.signal.aborted) return;
   showScreen(() => hostScreen("activities", context,
-    box("columns activity", planCard(plan, Boolean(context.session.provider)), pollsCard(archive))));
+    box("columns activity",
+      council ? councilCard(council, readCouncil) : box("card wide", hint(t("councilUnavailable"))),
+      planCard(plan, Boolean(context.session.provider)), pollsCard(archive))));
 }
 
 /** @param {PollArchive} archive */
@@ -33,5 +38,5 @@ function pollsCard(archive) {
     box("row spread", heading("h2", name), archive.closed.length > 0 && box("row", download("odt"), download("csv"))),
     hint(t("pollsCardHint")),
     feedbackArea(agenda.feedback),
-    agendaView(agenda, false));
+    agendaView(agenda));
 }

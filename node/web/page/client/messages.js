@@ -14,7 +14,7 @@ export const Attribute = {
 
 export const Topic = {
   CHAT: "lk.chat", TRANSCRIPTION: "maille.transcription", DATA_LOSS: "maille.data_loss",
-  CHAT_DELETED: "maille.chat.deleted", GROUPS: "maille.groups", POLLS: "maille.polls",
+  CHAT_DELETED: "maille.chat.deleted", GROUPS: "maille.groups", POLLS: "maille.polls", NOTICES: "maille.notices",
 };
 
 /** livekit.LeaveRequest.Action */

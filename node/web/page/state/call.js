@@ -12,7 +12,7 @@ import { announceUnseenCamera } from "./selfview.js";
 import { initialSpokenLanguage, reconcileSpokenLanguage } from "./spokenlanguage.js";
 import { announcePresenter, initialStage, reconcileStage } from "./stage.js";
 import { next } from "./store.js";
-import { initialSubtitles } from "./subtitles.js";
+import { initialSubtitles, reconcileSubtitles } from "./subtitles.js";
 import { reconcileSizes } from "./videosizes.js";
 
 /**
@@ -47,6 +47,7 @@ import { reconcileSizes } from "./videosizes.js";
  * @property {string} id
  * @property {string} title
  * @property {string} invitation a link with which others can join, or ""
+ * @property {boolean} [streamed] the room's recording includes a live stream
  *
  * @typedef {import("./model/model.js").State & {tracks: Record<InputName, MediaStreamTrack | null>}} Devices an input
  *   has a track while it is on
@@ -65,7 +66,7 @@ import { reconcileSizes } from "./videosizes.js";
  * @typedef {{type: "device", event: import("./model/model.js").Event}
  *   | {type: "deliver", id: string, packets: object[]}
  *   | {type: "attributes", attributes: Record<string, string>}
- *   | {type: "watch" | "listAll" | "takeAudio" | "chime"}
+ *   | {type: "watch" | "listAll" | "takeAudio" | "chime" | "resumeSubtitles"}
  *   | {type: "cue", name: Cue}
  *   | {type: "focus", ids: string[]}
  *   | {type: "fullScreen", on: boolean}} Effect ../call.js carries them out
@@ -97,8 +98,9 @@ export const initialCall = (start) => ({
  * @type {((state: CallState, before: Readonly<CallState>) => void)[]}
  */
 const RECONCILERS = [
-  reconcileChat, announcePrivacy, reconcileSpokenLanguage, reconcileRoomMicrophone, reconcileStage, reconcileSizes,
-  reconcilePeople, announceHands, announcePresenter, announceUnseenCamera, reconcileReactions, reconcileNotices,
+  reconcileChat, announcePrivacy, reconcileSubtitles, reconcileSpokenLanguage, reconcileRoomMicrophone, reconcileStage,
+  reconcileSizes, reconcilePeople, announceHands, announcePresenter, announceUnseenCamera, reconcileReactions,
+  reconcileNotices,
 ];
 
 /**

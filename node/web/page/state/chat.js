@@ -15,7 +15,7 @@ import { announce, cue, notify, withdraw } from "./notices.js";
  * @typedef {object} Message
  * @property {string} key unique in the chat, whereas each sender chooses its own IDs
  * @property {string} id
- * @property {string} from
+ * @property {string} from "" for an announcement
  * @property {string} name of the sender, who may have left
  * @property {string} marks the sender's roles
  * @property {string} text
@@ -143,6 +143,19 @@ function insert({ chat, panel }, message, position = chat.messages.length) {
   const { messages, unread } = chat;
   chat.messages = [...messages.slice(0, position), message, ...messages.slice(position)].slice(-MESSAGE_LIMIT);
   if (panel !== "chat" && !message.mine) chat.unread = [...unread, message.key].slice(-MESSAGE_LIMIT);
+}
+
+/**
+ * Adds what the server has passed on from outside the room, at its time, unless the chat has it already.
+ * @param {CallState} state
+ * @param {Pick<Message, "id" | "name" | "marks" | "text" | "timestamp">} announcement
+ */
+export function addAnnouncement(state, announcement) {
+  const { messages } = state.chat, key = keyOf({ id: announcement.id, from: "" });
+  if (messages.some((message) => message.key === key)) return;
+  const later = messages.findIndex(({ timestamp }) => timestamp > announcement.timestamp);
+  const message = { ...announcement, key, from: "", edited: false, mine: false };
+  insert(state, { ...message, delivery: "" }, later < 0 ? undefined : later);
 }
 
 /**

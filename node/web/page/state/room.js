@@ -6,8 +6,7 @@ import { clearChat } from "./chat.js";
 import { emit } from "./effects.js";
 import { SMALL_MEETING_LIMIT, notify, welcome } from "./notices.js";
 import { followSelf } from "./permissions.js";
-import { setTranscription } from "./subtitles.js";
-import { STOPPED } from "./transcript.js";
+import { startSession } from "./subtitles.js";
 
 /** @import { Participant } from "../client/participant.js" */
 /** @import { CallState, Devices } from "./call.js" */
@@ -23,7 +22,7 @@ export function roomChanged(state, room) {
   const before = state.room;
   state.room = room;
   if (before.self.sid && room.name !== before.name) enterAnotherRoom(state);
-  if (room.self.sid !== before.self.sid) setTranscription(state, STOPPED); // the node repeats it for a new session
+  if (room.self.sid !== before.self.sid) startSession(state, room.name !== before.name);
   followSelf(state, before.self);
 }
 

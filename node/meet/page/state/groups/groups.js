@@ -1,5 +1,6 @@
 // @ts-check
 // Breakout groups during a call. The server moves the participants, so this only shows the groups and sends requests.
+import { tabMemory } from "../../../../web/page/browser/storage.js";
 import { t } from "../../../../web/page/i18n.js";
 import { Feedback } from "../../../../web/page/state/feedback.js";
 import { cue, notify } from "../../../../web/page/state/notices.js";
@@ -7,26 +8,40 @@ import { closePanel } from "../../../../web/page/state/panels.js";
 import { Store } from "../../../../web/page/state/store.js";
 import { Feed } from "../feed.js";
 import { Countdown } from "./countdown.js";
+import { Debrief } from "./debrief.js";
+import { defaultName } from "./layout.js";
 import { Planner, setPeople } from "./planner.js";
+import { groupOfRoom } from "./room.js";
 
 /**
  * @typedef {{id: string, name: string, help?: boolean}} Group
- * @typedef {{id: string, name: string, role: string, in: string, stays?: string}} Person the ID is empty for one who
- *   cannot be moved
+ *
+ * @typedef {object} Person
+ * @property {string} id empty for one who cannot be moved
+ * @property {string} name
+ * @property {string} role
+ * @property {string} in the ID of their group, or ""
+ * @property {string} [stays] why they are not moved
+ * @property {boolean} [interpreter]
+ * @property {number} [party] the same for an interpreter and those who stay with them
  *
  * @typedef {object} Overview the response of the route /groups
  * @property {Group[]} groups empty while none are open
  * @property {string} own the ID of the user's group, or "" for the main room
  * @property {boolean} may_choose
+ * @property {boolean} [may_return] to the main room, and from there to home
+ * @property {string} [home]
+ * @property {boolean} [help] the main room calls for a host
+ * @property {string[]} [latecomers] the names of those who wait there without a host
  * @property {number} left_ms
  * @property {Person[]} [people]
  * @property {boolean} [incomplete]
  * @property {import("./layout.js").Plan} [plan]
+ * @property {import("./layout.js").Plan} [previous] the groups that were closed last
  *
  * @typedef {object} State
  * @property {Overview} overview
  * @property {Planner | undefined} planner exists from when a host first looks at it until the groups open
- * @property {string} message the last from the hosts, or ""
  * @property {string} draft of the user's next message to all groups
  */
 
@@ -36,7 +51,7 @@ export const GROUPS_PANEL = "groups";
 const CLOSING_TIME = 60;
 
 /** @param {Overview} overview */
-const callingForHelp = ({ groups }) => groups.filter(({ help }) => help);
+const roomsOf = ({ groups, help }) => [{ id: "", name: t("mainRoom"), help }, ...groups];
 
 /** @extends {Store<State>} */
 export class Groups extends Store {
@@ -44,6 +59,9 @@ export class Groups extends Store {
   countdown = new Countdown(() => this.call.update(notify, t("groupsEnding"), { important: true }));
   /** @type {Feed<Overview>} */
   #feed;
+  #client;
+  /** @type {Map<string, string>} the name of each group so far, by its ID */
+  #names = new Map();
 
   /**
    * @param {import("../../client/api.js").MeetingClient} client
@@ -51,8 +69,10 @@ export class Groups extends Store {
    */
   constructor(client, call) {
     const overview = { groups: [], own: "", may_choose: false, left_ms: 0 };
-    super({ overview, planner: undefined, message: "", draft: "" });
+    super({ overview, planner: undefined, draft: "" });
     this.call = call;
+    this.#client = client;
+    this.debrief = new Debrief(call, (room) => this.#names.get(groupOfRoom(room)), tabMemory);
     this.#feed = new Feed(client, call, {
       route: () => (this.moderates && this.#shown ? "/groups?people" : "/groups"),
       watching: () => this.moderates && (this.open || this.#shown),
@@ -75,23 +95,35 @@ export class Groups extends Store {
   /** The group that the user is in. */
   get own() { return this.state.overview.groups.find(({ id }) => id === this.state.overview.own); }
 
-  /** The groups that ask for the user's help. */
-  get calling() { return this.moderates ? callingForHelp(this.state.overview) : []; }
-
   /** @returns {Group[]} */
-  get rooms() { return [{ id: "", name: t("mainRoom") }, ...this.state.overview.groups]; }
+  get rooms() { return roomsOf(this.state.overview); }
 
-  /** @param {{from?: string, text?: string}} announcement of the server: a host's message, or else a change */
-  announced({ from, text }) {
-    if (!text) return this.#feed.wake();
-    this.set({ message: t("groupsMessageFrom", { from, text }) });
-    this.call.update(cue, "message");
+  /** The group to which the user can return from the main room. */
+  get home() {
+    const { groups, own, home, may_return: mayReturn } = this.state.overview;
+    return mayReturn && !own ? groups.find(({ id }) => id === home) : undefined;
+  }
+
+  /** Whether the user's room has called for a host. */
+  get helpAsked() { return Boolean((this.own ?? this.state.overview).help); }
+
+  /** The rooms that ask for the user's help. */
+  get calling() { return this.moderates ? this.rooms.filter(({ help }) => help) : []; }
+
+  /** @returns {string[]} */
+  get latecomers() { return this.state.overview.latecomers ?? []; }
+
+  /** @param {{id?: string, from?: string, text?: string}} announcement of the server: a host's message, or a change */
+  announced({ text, ...sender }) {
+    if (text) this.debrief.announce({ text, ...sender });
+    else this.#feed.wake();
   }
 
   /** @param {Overview} overview */
   #receive(overview) {
-    const { call, open: wasOpen, calling: known } = this;
+    const { call, open: wasOpen, calling: known, latecomers: waiting } = this;
     this.set({ overview });
+    for (const { id, name } of overview.groups) this.#names.set(id, name);
     this.countdown.reset(overview.left_ms);
     if (this.open || !this.moderates) {
       this.set({ planner: undefined });
@@ -100,19 +132,15 @@ export class Groups extends Store {
       planner.update(setPeople, overview.people);
       this.set({ planner });
     }
-    if (wasOpen && !this.open) {
-      this.dismissMessage();
-      call.update(notify, t("groupsOver"), { important: true });
-    }
-    if (this.calling.some(({ id }) => !known.some((group) => group.id === id))) call.update(cue, "knock");
+    if (wasOpen && !this.open) call.update(notify, t("groupsOver"), { important: true });
+    const newCall = this.calling.some(({ id }) => !known.some((group) => group.id === id));
+    if (newCall || this.latecomers.some((name) => !waiting.includes(name))) call.update(cue, "knock");
     this.#closeEmptyPanel();
   }
 
   #closeEmptyPanel() {
     if (this.#shown && !this.moderates && !this.open) this.call.update(closePanel);
   }
-
-  dismissMessage() { this.set({ message: "" }); }
 
   /** @param {Planner} planner */
   openGroups(planner) { return this.#feed.command("/groups/open", planner.request); }
@@ -128,12 +156,23 @@ export class Groups extends Store {
   enter(group) { return this.#feed.command("/groups/choose", { group }); }
 
   /**
-   * @param {Person} person
+   * @param {string[]} ids of people
    * @param {string} group as for enter
    */
-  move({ id }, group) { return this.#feed.command("/groups/assign", { identity: id, group }); }
+  async move(ids, group) {
+    await Promise.all(ids.map((identity) => this.#client.post("/groups/assign", { identity, group })));
+    await this.#feed.refresh();
+  }
 
-  toggleHelp() { return this.#feed.command("/groups/help", { on: !this.own?.help }); }
+  addGroup() {
+    const count = this.state.overview.groups.length;
+    return this.#feed.command("/groups/add", { name: defaultName(count), number: count + 1 });
+  }
+
+  /** @param {boolean} on */
+  allowReturn(on) { return this.#feed.command("/groups/return", { on }); }
+
+  toggleHelp() { return this.#feed.command("/groups/help", { on: !this.helpAsked }); }
 
   async sendMessage() {
     await this.#feed.command("/groups/message", { text: this.state.draft });

@@ -9,11 +9,18 @@ export const MAIN_ROOM = -1;
 
 /**
  * @typedef {{id: string, name: string, email?: string}} Member
- * @typedef {{groups: {name: string, members: Member[]}[], choose: boolean, minutes: number}} Plan
+ *
+ * @typedef {object} Plan
+ * @property {{name: string, members: Member[]}[]} groups
+ * @property {boolean} choose
+ * @property {boolean} [may_return]
+ * @property {number} minutes
+ * @property {string[][]} [parties] the IDs of each interpreter and those who stay with them
  *
  * @typedef {object} Layout
  * @property {string[]} names
  * @property {ReadonlyMap<string, {id: string, group: number}>} seats by person
+ * @property {string[][]} parties as in a plan. Each is always in one group.
  */
 
 /**
@@ -26,10 +33,11 @@ const personOf = (id) => id.slice(id.indexOf("-") + 1);
 export const defaultName = (index) => t("groupNumber", { n: index + 1 });
 
 /**
- * @param {Pick<Plan, "groups">} [plan] its members keep their groups, even if they arrive late
+ * @param {Pick<Plan, "groups" | "parties">} [plan] its members keep their groups, even if they arrive late
  * @returns {Layout}
  */
-export const layoutOf = ({ groups } = { groups: [] }) => ({
+export const layoutOf = ({ groups, parties = [] } = { groups: [] }) => ({
+  parties,
   names: groups.map(({ name }) => name),
   seats: new Map(groups.flatMap(({ members }, group) => members.map(({ id }) => [personOf(id), { id, group }]))),
 });
@@ -41,11 +49,21 @@ export const layoutOf = ({ groups } = { groups: [] }) => ({
 export const groupOf = ({ seats }, id) => seats.get(personOf(id))?.group ?? MAIN_ROOM;
 
 /**
+ * Returns a person and those who stay with them.
+ * @param {Readonly<Layout>} layout
+ * @param {string} id
+ */
+export const partyOf = ({ parties }, id) =>
+  parties.find((party) => party.some((other) => personOf(other) === personOf(id))) ?? [id];
+
+/**
  * Returns the field "groups" of the request that opens them.
  * @param {Readonly<Layout>} layout
  */
-export const groupsOf = ({ names, seats }) => names.map((name, i) =>
-  ({ name, members: [...seats.values()].filter(({ group }) => group === i).map(({ id }) => id) }));
+export const groupsOf = ({ names, seats }) => names.map((name, i) => ({
+  name: name.trim() || defaultName(i),
+  members: [...seats.values()].filter(({ group }) => group === i).map(({ id }) => id),
+}));
 
 /**
  * @param {Layout} layout
@@ -67,11 +85,37 @@ export function rename(layout, group, name) {
 
 /**
  * @param {Layout} layout
- * @param {string} id
+ * @param {string[]} ids their parties go along
  * @param {number} group
  */
-export function assign(layout, id, group) {
-  layout.seats = new Map(layout.seats).set(personOf(id), { id, group });
+export function assign(layout, ids, group) {
+  const seats = new Map(layout.seats);
+  for (const id of ids.flatMap((one) => partyOf(layout, one))) seats.set(personOf(id), { id, group });
+  layout.seats = seats;
+}
+
+/**
+ * Takes people out of their parties.
+ * @param {Layout} layout
+ * @param {string[]} ids
+ */
+export function separate(layout, ids) {
+  const leaving = ids.map(personOf);
+  layout.parties = layout.parties.map((party) => party.filter((id) => !leaving.includes(personOf(id))))
+    .filter((party) => party.length > 1);
+}
+
+/**
+ * Makes people stay with an interpreter, who joins the group of the first.
+ * @param {Layout} layout
+ * @param {string[]} ids
+ * @param {string} interpreter
+ */
+export function accompany(layout, ids, interpreter) {
+  const party = [...new Set([...partyOf(layout, interpreter), ...ids])];
+  separate(layout, party);
+  layout.parties = [...layout.parties, party];
+  assign(layout, party, groupOf(layout, ids.find((id) => id !== interpreter) ?? interpreter));
 }
 
 /**
@@ -82,11 +126,14 @@ export function assign(layout, id, group) {
  */
 export function distribute(layout, ids, random) {
   const sizes = layout.names.map((_, group) => ids.filter((id) => groupOf(layout, id) === group).length);
-  const seats = new Map(layout.seats), waiting = [...new Set(ids)].filter((id) => !seats.has(personOf(id)));
+  const waiting = [...new Set(ids)].filter((id) => !layout.seats.has(personOf(id))), seats = new Map(layout.seats);
   while (waiting.length) {
-    const [id] = waiting.splice(Math.floor(random() * waiting.length), 1), group = sizes.indexOf(Math.min(...sizes));
-    seats.set(personOf(id), { id, group });
-    sizes[group]++;
+    const [drawn] = waiting.splice(Math.floor(random() * waiting.length), 1), group = sizes.indexOf(Math.min(...sizes));
+    if (seats.has(personOf(drawn))) continue; // with their party
+    for (const id of partyOf(layout, drawn)) {
+      seats.set(personOf(id), { id, group });
+      if (ids.includes(id)) sizes[group]++;
+    }
   }
   layout.seats = seats;
 }

@@ -7,12 +7,19 @@ import { GROUP_LIMIT, defaultName } from "./layout.js";
 
 /** @import { MeetingClient } from "../../client/api.js" */
 
-/** Finds the addresses in a list as a mail program or a spreadsheet copies it. */
+/** Finds the addresses in a list for a node of v1.3.0, which cannot read the list itself. */
 const ADDRESS = /[^\s,;<>"()]+@[^\s,;<>"()]+/g;
 
 /**
  * @typedef {{key: number, name: string, members: string}} Row members is the text that the host has entered
- * @typedef {{rows: Row[], lastKey: number, choose: boolean, minutes: string}} State
+ *
+ * @typedef {object} State
+ * @property {Row[]} rows
+ * @property {number} lastKey
+ * @property {boolean} choose
+ * @property {boolean} mayReturn
+ * @property {string} minutes
+ * @property {import("../namelist.js").Problem[]} problems of the last attempt to save
  */
 
 /**
@@ -49,7 +56,7 @@ export class GroupPlan extends Store {
 
   /** @param {MeetingClient} client */
   constructor(client) {
-    super({ rows: [], lastKey: 0, choose: false, minutes: "" });
+    super({ rows: [], lastKey: 0, choose: false, mayReturn: false, minutes: "", problems: [] });
     this.#client = client;
   }
 
@@ -57,7 +64,8 @@ export class GroupPlan extends Store {
     /** @type {import("./groups.js").Overview} */
     const { plan } = await this.#client.request("GET", "/groups?people");
     if (!plan) return;
-    this.set({ choose: Boolean(plan.choose), minutes: String(plan.minutes || "") });
+    const { choose, may_return: mayReturn = false, minutes } = plan;
+    this.set({ choose, mayReturn, minutes: String(minutes || "") });
     for (const { name, members } of plan.groups) {
       this.update(addRow, name, members.map(({ email }) => email).join("\n"));
     }
@@ -72,10 +80,13 @@ export class GroupPlan extends Store {
   }
 
   async save() {
-    const { rows, choose, minutes } = this.state;
-    const groups = rows.map(({ name, members }) => ({ name, members: members.match(ADDRESS) ?? [] }));
-    const { saved, unknown } = await this.#client.post("/groups/plan", { groups, choose, minutes: Number(minutes) });
+    const { rows, choose, mayReturn, minutes } = this.state;
+    const groups = rows.map(({ name, members: list }) => ({ name, list, members: list.match(ADDRESS) ?? [] }));
+    const plan = { groups, choose, may_return: mayReturn, minutes: Number(minutes) };
+    const { saved, unknown, problems = [] } = await this.#client.post("/groups/plan", plan);
+    this.set({ problems });
     if (saved) this.feedback.confirm(t("saved"));
+    else if (problems.length > 0) this.feedback.error(t("listRefused", { n: problems.length }));
     else this.feedback.error(t("groupsUnknown", { addresses: unknown.join(", ") }));
   }
 }

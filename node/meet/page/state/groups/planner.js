@@ -2,7 +2,7 @@
 // The form with which a host opens groups during a call.
 import { Store } from "../../../../web/page/state/store.js";
 import { randomText } from "../random.js";
-import { GROUP_LIMIT, distribute, groupsOf, layoutOf, resize } from "./layout.js";
+import { GROUP_LIMIT, distribute, groupsOf, layoutOf, partyOf, resize } from "./layout.js";
 
 /** @import { Person } from "./groups.js" */
 
@@ -16,6 +16,7 @@ const DEFAULT_COUNT = 2;
  * @property {typeof MODES[number]} mode
  * @property {string} count as typed; the layout follows it while it is valid
  * @property {string} minutes as typed, or "" for no timer
+ * @property {boolean} mayReturn
  * @property {Person[]} people those who are present and can be moved
  */
 
@@ -55,10 +56,23 @@ export function setPeople(state, people) {
 }
 
 /**
- * Returns those whom the host can assign. Callers cannot choose a group themselves.
+ * Starts from prepared or earlier groups.
+ * @param {State} state
+ * @param {import("./layout.js").Plan} plan
+ */
+export function adopt(state, plan) {
+  Object.assign(state, layoutOf(plan), {
+    mode: plan.choose ? "choose" : "hand",
+    count: String(plan.groups.length), minutes: String(plan.minutes || ""), mayReturn: Boolean(plan.may_return),
+  });
+}
+
+/**
+ * Returns the interpreters of whom the host has not said who needs them.
  * @param {Readonly<State>} state
  */
-export const assignable = ({ people, mode }) => people.filter(({ role }) => mode !== "choose" || role === "phone");
+export const unattached = (state) =>
+  state.people.filter(({ id, interpreter }) => interpreter && partyOf(state, id).length === 1);
 
 /** @extends {Store<State>} */
 export class Planner extends Store {
@@ -71,14 +85,15 @@ export class Planner extends Store {
    * @param {() => number} [random] from 0 to 1
    */
   constructor(plan, random = Math.random) {
-    const mode = !plan ? "random" : plan.choose ? "choose" : "hand";
-    super({ ...layoutOf(plan ?? undefined), mode, count: "", minutes: String(plan?.minutes || ""), people: [] });
+    super({ ...layoutOf(), mode: "random", count: "", minutes: "", mayReturn: false, people: [] });
     this.#random = random;
-    this.update(setCount, String(plan?.groups.length ?? DEFAULT_COUNT));
+    if (plan) this.update(adopt, plan);
+    else this.update(setCount, String(DEFAULT_COUNT));
   }
 
   /**
-   * In random mode, everyone but the hosts has a seat after each transition.
+   * In random mode, everyone but the hosts has a seat after each transition. An interpreter only gets that of their
+   * party.
    * @template {unknown[]} Args
    * @param {import("../../../../web/page/state/store.js").Transition<State, Args>} transition
    * @param {Args} args
@@ -86,14 +101,18 @@ export class Planner extends Store {
   update(transition, ...args) {
     super.update((state) => {
       transition(state, ...args);
-      const members = state.people.filter(({ role }) => role !== "host" && role !== "cohost").map(({ id }) => id);
-      if (state.mode === "random") distribute(state, members, this.#random);
+      const members = state.people
+        .filter(({ role, interpreter }) => !interpreter && !["host", "cohost"].includes(role));
+      if (state.mode === "random") distribute(state, members.map(({ id }) => id), this.#random);
     });
   }
 
   /** The body of the request that opens the groups. */
   get request() {
-    const { mode, minutes } = this.state;
-    return { groups: groupsOf(this.state), choose: mode === "choose", minutes: Number(minutes), nonce: this.#nonce };
+    const { mode, minutes, mayReturn, parties } = this.state;
+    return {
+      groups: groupsOf(this.state), choose: mode === "choose", may_return: mayReturn, minutes: Number(minutes), parties,
+      nonce: this.#nonce,
+    };
   }
 }

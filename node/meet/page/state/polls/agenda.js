@@ -1,16 +1,18 @@
 // @ts-check
 // A meeting's prepared polls and earlier results, and the requests about them, both in a call and outside it.
-import { failure } from "../../../../web/page/i18n.js";
+import { failure, t } from "../../../../web/page/i18n.js";
 import { Feedback } from "../../../../web/page/state/feedback.js";
 import { Store } from "../../../../web/page/state/store.js";
+import { Council } from "../council/council.js";
+import { keyOf } from "./results.js";
 
-/** @import { Electorate, Voters } from "./electorate.js" */
+/** @import { Voters } from "./electorate.js" */
 /** @import { Poll } from "./results.js" */
 
 /**
  * @typedef {object} State
  * @property {Poll[]} polls the prepared ones, and then the others from the latest on
- * @property {ReadonlyMap<string, {poll?: Poll, error?: string}>} lists by ID, the votes whose lists the user has opened
+ * @property {ReadonlyMap<string, {poll?: Poll, error?: string}>} lists by the vote's key, once they are requested
  */
 
 /**
@@ -42,12 +44,38 @@ export class Agenda extends Store {
 
   /**
    * @param {Poll} poll
-   * @param {Electorate["request"]} [electorate] of a vote
+   * @param {object} [terms] its audience, and the roll and the majority of a vote
    */
-  open({ id }, electorate) { return this.#command("POST", `/polls/${id}/open`, electorate ?? {}); }
+  open({ id }, terms = {}) { return this.#command("POST", `/polls/${id}/open`, terms); }
 
   /** @param {Poll} poll */
   close({ id }) { return this.#command("POST", `/polls/${id}/close`, {}); }
+
+  /**
+   * Closes a poll, unless it is a secret vote that lacks ballots. The turnout on screen can be seconds old.
+   * @param {Poll} poll
+   * @returns {Promise<Poll | undefined>} the vote as it is now, if it stays open
+   */
+  async closeIfSafe(poll) {
+    /** @param {Poll} vote */
+    const lacksBallots = ({ kind, state, turnout, electorate = 0 }) =>
+      kind === "secret" && state === "open" && turnout < electorate;
+    const { current } = lacksBallots(poll) ? await this.#client.request("GET", "/polls?all") : { current: poll };
+    const latest = current?.id === poll.id ? current : poll;
+    if (lacksBallots(latest)) return latest;
+    await this.close(poll);
+    return undefined;
+  }
+
+  /** @param {Poll} poll */
+  cancel({ id }) { return this.#command("POST", `/polls/${id}/cancel`, {}); }
+
+  /**
+   * @param {Poll} vote
+   * @param {{ballots: {number: number, choice: number}[], nonce: string}} request
+   * @returns {Promise<{already_voted: number[]}>}
+   */
+  record({ id }, request) { return this.#command("POST", `/polls/${id}/record`, request); }
 
   /** @param {Poll} poll */
   remove({ id }) { return this.#command("DELETE", `/polls/${id}`); }
@@ -58,9 +86,12 @@ export class Agenda extends Store {
    * @param {object} [body]
    */
   async #command(method, route, body) {
-    await this.#client.request(method, route, { body });
+    const response = await this.#client.request(method, route, { body });
     await this.#refresh();
+    return response;
   }
+
+  readCouncil() { return Council.load(this.#client); }
 
   /** @returns {Promise<Voters>} */
   readVoters() { return this.#client.request("GET", "/voters"); }
@@ -72,8 +103,26 @@ export class Agenda extends Store {
   read({ id }) { return this.#client.request("GET", `/polls/${id}`); }
 
   /** @param {Poll} vote */
+  listsOf(vote) { return this.state.lists.get(keyOf(vote)); }
+
+  /**
+   * Requests the lists of a closed vote, unless they have arrived or are on their way.
+   * @param {Poll} vote
+   */
   async loadLists(vote) {
-    const loaded = await this.read(vote).then((poll) => ({ poll }), (err) => ({ error: failure(err) }));
-    this.set({ lists: new Map(this.state.lists).set(vote.id, loaded) });
+    const known = this.listsOf(vote);
+    if (known && !known.error) return;
+    this.#setLists(vote, {});
+    // A node that is behind still has the vote open, without its lists.
+    const loaded = await this.read(vote).then(
+      (poll) => (poll.state === "closed" ? { poll } : { error: t("voteCounting") }),
+      (err) => ({ error: failure(err) }));
+    this.#setLists(vote, loaded);
   }
+
+  /**
+   * @param {Poll} vote
+   * @param {{poll?: Poll, error?: string}} lists
+   */
+  #setLists(vote, lists) { this.set({ lists: new Map(this.state.lists).set(keyOf(vote), lists) }); }
 }

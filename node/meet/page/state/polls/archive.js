@@ -1,7 +1,7 @@
 // @ts-check
 // A meeting's polls outside the call, and their results as files.
 import { language, t } from "../../../../web/page/i18n.js";
-import { csv } from "../attendancefile.js";
+import { csv } from "../csv.js";
 import { titleOf } from "../format.js";
 import { Agenda, setPolls } from "./agenda.js";
 import { rowsOf } from "./results.js";
@@ -28,7 +28,8 @@ export class PollArchive {
   /** @param {"odt" | "csv"} extension */
   async file(extension) {
     const content = await (extension === "csv" ? this.#spreadsheet() : this.#report());
-    return { name: `${titleOf(this.#context.meeting)} - ${t("polls")}.${extension}`, content };
+    const title = t(extension === "csv" ? "polls" : "recordTitle");
+    return { name: `${titleOf(this.#context.meeting)} - ${title}.${extension}`, content };
   }
 
   async #spreadsheet() {

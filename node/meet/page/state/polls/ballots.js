@@ -4,6 +4,7 @@ import { t } from "../../../../web/page/i18n.js";
 import { Store } from "../../../../web/page/state/store.js";
 import { codeOf, isTransient } from "../../client/api.js";
 import { randomText } from "../random.js";
+import { receiptOf } from "./receipts.js";
 import { keyOf } from "./results.js";
 
 /** @import { Ballot, Poll } from "./results.js" */
@@ -15,6 +16,7 @@ import { keyOf } from "./results.js";
  * @property {"pending" | "counted" | "refused"} state
  * @property {{choice: number, nonce: string}} [content] while it is pending
  * @property {string} [receipt] of a secret ballot
+ * @property {number} [choice] with the receipt, unless a page of v1.3.0 has stored that, which the server had chosen
  * @property {string} [error] the code of a refusal
  *
  * @typedef {object} State
@@ -22,8 +24,11 @@ import { keyOf } from "./results.js";
  * @property {Entry[]} sending
  */
 
-/** The refusals that have a text of their own. */
-const EXPLAINED = ["already_voted", "poll_closed", "poll_full"];
+/** The refusals that sending the ballot again cannot change. Each has a text of its own. */
+const FINAL = ["already_voted", "poll_closed", "poll_cancelled", "poll_full"];
+
+/** @param {Entry} entry */
+const mayRepeat = ({ state, error = "" }) => state === "refused" && !FINAL.includes(error);
 
 /** @param {Poll} poll */
 const storageKey = (poll) => `ballots.${keyOf(poll)}`;
@@ -37,13 +42,21 @@ function setEntries(state, poll, entries) {
   state.entries = new Map(state.entries).set(keyOf(poll), entries);
 }
 
+/**
+ * @param {Poll} poll
+ * @param {Entry} entry
+ */
+async function evidenceOf({ kind }, { content }) {
+  return kind === "secret" && content ? { receipt: await receiptOf(content.nonce), choice: content.choice } : {};
+}
+
 /** @extends {Store<State>} */
 export class Ballots extends Store {
   #post;
   #memory;
 
   /**
-   * @param {(route: string, body: object) => Promise<{receipt: string} | null>} post
+   * @param {(route: string, body: object) => Promise<unknown>} post
    * @param {{get: (key: string) => string | null, set: (key: string, value: string) => void}} memory
    */
   constructor(post, memory) {
@@ -68,7 +81,18 @@ export class Ballots extends Store {
    * @param {Poll} poll
    * @returns {Ballot[]}
    */
-  #unsent(poll) { return (poll.ballots ?? []).filter(({ number }) => !this.of(poll).some((e) => e.number === number)); }
+  #unsent(poll) {
+    const sent = this.of(poll).filter((entry) => !mayRepeat(entry));
+    return (poll.ballots ?? []).filter(({ number }) => !sent.some((entry) => entry.number === number));
+  }
+
+  /**
+   * @param {Poll} poll
+   * @returns {import("./receipts.js").Receipt[]}
+   */
+  receipts(poll) {
+    return this.of(poll).flatMap(({ receipt: code, choice }) => (code && choice !== undefined ? { code, choice } : []));
+  }
 
   /**
    * Returns the pending ballots that wait for a retry.
@@ -82,6 +106,7 @@ export class Ballots extends Store {
    * @returns {string[]}
    */
   describe(poll) {
+    if (poll.outcome === "cancelled") return [];
     return [
       ...this.of(poll).map((entry) => this.#describeEntry(entry, poll)),
       ...this.#unsent(poll).filter(({ cast }) => cast).map(() => t("voteCastElsewhere")),
@@ -95,12 +120,12 @@ export class Ballots extends Store {
    * @param {Poll} poll
    */
   #describeEntry(entry, { kind }) {
-    const { state, receipt, error = "", proxyFor: name } = entry;
+    const { state, error = "", proxyFor: name } = entry;
     const text = t({
       pending: this.state.sending.includes(entry) ? "voteSending" : "voteUnconfirmed",
-      counted: receipt ? "voteReceipt" : kind === "quick" ? "pollAnswered" : "voteCounted",
-      refused: EXPLAINED.includes(error) ? `error_${error}` : "voteRefused",
-    }[state], { receipt });
+      counted: kind === "quick" ? "pollAnswered" : "voteCounted",
+      refused: mayRepeat(entry) ? "voteRefused" : `error_${error}`,
+    }[state]);
     return name ? t("actionOn", { action: t("voteProxyBallot", { name }), name: text }) : text;
   }
 
@@ -111,7 +136,7 @@ export class Ballots extends Store {
    * @param {number} choice
    */
   cast(poll, { number, proxy_for: proxyFor }, choice) {
-    const entries = this.#recall(poll);
+    const entries = this.#recall(poll).filter((entry) => entry.number !== number || !mayRepeat(entry));
     if (!entries.some((entry) => entry.number === number)) {
       this.#save(poll, [...entries, { number, proxyFor, state: "pending", content: { choice, nonce: randomText() } }]);
     }
@@ -136,7 +161,7 @@ export class Ballots extends Store {
     this.set({ sending: [...this.state.sending, entry] });
     /** @type {Entry} */
     const outcome = await this.#post(`/polls/${poll.id}/ballot`, { number, ...content }).then(
-      (response) => ({ number, proxyFor, state: "counted", receipt: response?.receipt }),
+      async () => ({ number, proxyFor, state: "counted", ...await evidenceOf(poll, entry) }),
       (err) => (isTransient(err) ? entry : { number, proxyFor, state: "refused", error: codeOf(err) }));
     this.set({ sending: this.state.sending.filter((other) => other !== entry) });
     this.#save(poll, this.of(poll).map((other) => (other === entry ? outcome : other)));

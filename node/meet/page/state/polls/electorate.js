@@ -1,12 +1,20 @@
 // @ts-check
-// Who may vote, and who holds whose proxy, while the chair prepares to open a vote.
+// Who may vote, and who holds whose proxy, while the chair prepares a vote without a list of members.
 import { Store } from "../../../../web/page/state/store.js";
 
+/** @import { Candidate, Rules } from "../council/council.js" */
+
 /**
- * @typedef {{id: string, name: string, kind: "host" | "user" | "guest" | "phone"}} Candidate
  * @typedef {{for: string, holder: string}} Proxy the name of who is absent, and the ID of a candidate
- * @typedef {{people: Candidate[], voters: string[], proxies: Proxy[]}} Voters the response of the route /voters, whose
- *   last two are those of the previous vote
+ *
+ * @typedef {object} Voters the response of the route /voters
+ * @property {Candidate[]} people
+ * @property {string[]} voters like proxies, what the server proposes from the earlier votes
+ * @property {Proxy[]} proxies
+ * @property {string[]} [missing] those who had a ballot, and have none now; v1.3.0 sends neither this nor the rest
+ * @property {number} [members] the length of the meeting's list
+ * @property {Rules} [rules]
+ * @property {boolean} [may_limit] all nodes know other audiences than everyone
  *
  * @typedef {object} State
  * @property {Candidate[]} people
@@ -71,14 +79,14 @@ export function removeProxy(state, key) {
 
 /** @extends {Store<State>} */
 export class Electorate extends Store {
-  /** @param {Voters} previous */
-  constructor({ people, voters, proxies }) {
+  /** @param {Voters} proposal */
+  constructor({ people, voters, proxies, missing }) {
     super({ people, voters: [], proxies: [], lastKey: 0 });
-    this.update(chooseVoters, voters.length ? ({ id }) => voters.includes(id) : isIdentified);
+    this.update(chooseVoters, missing || voters.length ? ({ id }) => voters.includes(id) : isIdentified);
     for (const proxy of proxies) this.update(addProxy, proxy);
   }
 
-  /** The body of the request that opens the vote. */
+  /** The part of the request that opens the vote. */
   get request() {
     const { voters, proxies } = this.state;
     return { voters, proxies: proxies.map((proxy) => ({ for: proxy.for, holder: proxy.holder })) };

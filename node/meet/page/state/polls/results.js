@@ -1,6 +1,7 @@
 // @ts-check
 // A poll or a vote, and its result as texts and as rows of a spreadsheet.
 import { number, t } from "../../../../web/page/i18n.js";
+import { describeQuorum } from "../council/describe.js";
 
 /**
  * @typedef {object} Result
@@ -10,18 +11,39 @@ import { number, t } from "../../../../web/page/i18n.js";
  * @property {number[]} [counts]
  * @property {number} [electorate]
  * @property {boolean} [open] in minutes: it was not counted yet
+ * @property {"adopted" | "rejected" | "no_quorum" | "cancelled"} [outcome]
  *
  * @typedef {object} Progress
  * @property {string} id
  * @property {"draft" | "open" | "closing" | "closed"} state
  * @property {string} [opened]
  * @property {number} turnout
+ * @property {string} [audience]
+ * @property {import("../council/council.js").Rules} [rules]
+ * @property {import("../council/council.js").Attendance} [attendance] of a vote of the members
+ * @property {boolean} [by_casting_vote]
+ * @property {string} [cancellation] its reason
  * @property {Ballot[]} [ballots] the user's own
- * @property {Voter[]} [roll] like receipts, only in the response for a single vote
+ * @property {Voter[]} [roll] like the next four, only in the response for a single vote, and for the chair of a running
+ *   one
+ * @property {Voter[]} [absent]
+ * @property {Voter[]} [not_taking_part]
  * @property {{code: string, choice?: number}[]} [receipts]
+ * @property {number} [withheld] the number of entries whose participants the user may not know
+ *
+ * @typedef {object} Voter
+ * @property {number} number
+ * @property {number} [member]
+ * @property {string} name
+ * @property {string} [proxy_for]
+ * @property {boolean} [proxy_erased]
+ * @property {boolean} voted
+ * @property {number} [choice]
+ * @property {boolean} [in_room]
+ * @property {boolean} [recorded] the chair or the clerk has entered the choice
+ * @property {boolean} [hidden] from a webinar's audience
  *
  * @typedef {{number: number, proxy_for?: string, cast: boolean}} Ballot
- * @typedef {{name: string, proxy_for?: string, voted: boolean, choice?: number}} Voter
  * @typedef {Result & Progress} Poll
  */
 
@@ -38,52 +60,85 @@ export const choicesOf = ({ choices }) => choices ?? [t("voteFor"), t("voteAgain
 export const turnoutOf = ({ turnout, electorate }) =>
   t(electorate ? "voteTurnout" : "pollAnswers", { n: number(turnout, 0), electorate: number(electorate ?? 0, 0) });
 
+/** The names of a formal vote's choices in the style sheet. */
+export const CHOICE_LOOKS = ["for", "against", "abstain"];
+
 /** @param {Result} result */
 export function resultLine(result) {
   if (result.open) return t("pollStillOpen", { question: result.question });
   const counts = choicesOf(result).map((action, i) => t("actionOn", { action, name: result.counts?.[i] ?? 0 }));
-  return `${result.question} (${t(`poll_${result.kind}`)}) – ${counts.join(", ")}`;
+  const { outcome } = result;
+  const parts = [outcome !== "cancelled" && counts.join(", "), outcome && t(`decision_${outcome}`)];
+  return [`${result.question} (${t(`poll_${result.kind}`)})`, ...parts.filter(Boolean)].join(" – ");
+}
+
+/**
+ * Says why a closed poll has its outcome, and on which figures.
+ * @param {Poll} poll
+ * @returns {string[]}
+ */
+export function explain(poll) {
+  const { outcome, rules, attendance, counts: [yes = 0, no = 0] = [] } = poll;
+  if (outcome === "cancelled") return [t(`cancelled_${poll.cancellation}`)];
+  if (!rules) return [turnoutOf(poll)];
+  const majority = t("majorityNeeded", { majority: t(`majority_${rules.majority}`) });
+  return [
+    outcome === "no_quorum" ? t("noDecision") : poll.by_casting_vote ? t("byCastingVote") : majority,
+    `${turnoutOf(poll)} · ${t("actionOn", { action: t("votesCast"), name: number(yes + no, 0) })}`,
+    ...attendance && rules.quorum !== "none" ? [describeQuorum(attendance, rules)] : [],
+  ];
+}
+
+/** @param {string} [name] */
+const orErased = (name) => name || t("voteErased");
+
+/**
+ * Returns the member whose ballot it is, and who holds it if that is another.
+ * @param {Voter} voter
+ */
+export const partiesOf = ({ name, proxy_for: giver, proxy_erased: erased }) =>
+  (giver || erased ? { name: orErased(giver), holder: orErased(name) } : { name: orErased(name), holder: "" });
+
+/**
+ * Returns the members of a closed vote by what they did. It has only the groups with entries.
+ * @param {Poll} poll with its lists
+ * @returns {{look: string, title: string, voters: Voter[]}[]}
+ */
+export function groupsOf(poll) {
+  const { roll = [], absent = [], not_taking_part: notTakingPart = [] } = poll;
+  return [
+    ...choicesOf(poll).map((title, i) =>
+      ({ look: CHOICE_LOOKS[i], title, voters: roll.filter((v) => v.choice === i) })),
+    { look: "voted", title: t("list_voted"), voters: roll.filter((v) => v.voted && v.choice === undefined) },
+    { look: "other", title: t("list_silent"), voters: roll.filter((v) => !v.voted) },
+    { look: "other", title: t("list_not_taking_part"), voters: notTakingPart },
+    { look: "other", title: t("list_absent"), voters: absent },
+  ].filter(({ voters }) => voters.length > 0);
 }
 
 /**
  * @param {Poll} poll
  * @param {Voter} voter
  */
-const ballotOf = (poll, { voted, choice }) =>
-  (choice === undefined ? t(voted ? "voteDidVote" : "voteDidNotVote") : choicesOf(poll)[choice]);
-
-/** @param {Voter} voter */
-const nameOf = ({ name }) => name || t("voteErased");
-
-/**
- * Returns the published lists of a vote that have entries. Each entry is a name or a receipt, and its ballot.
- * @param {Poll} poll with its lists
- * @param {string[]} receipts the user's own, which come first
- * @returns {{title: string, entries: string[][]}[]}
- */
-export function listsOf(poll, receipts) {
-  const published = (poll.receipts ?? []).map(({ code, choice = 0 }) => [code, choicesOf(poll)[choice]]);
-  const own = receipts.map((code) => published.find(([other]) => other === code) ?? [code, t("voteReceiptMissing")]);
-  const roll = (poll.roll ?? []).map((voter) => [
-    voter.proxy_for ? t("voteByProxy", { name: voter.proxy_for, holder: nameOf(voter) }) : nameOf(voter),
-    ballotOf(poll, voter),
-  ]);
-  return [
-    { title: t("voteOwnReceipts"), entries: own },
-    { title: t("voteRoll"), entries: roll },
-    { title: t("voteReceipts"), entries: published },
-  ].filter(({ entries }) => entries.length > 0);
+function ballotOf(poll, { voted, choice, recorded }) {
+  if (choice === undefined) return t(voted ? "voteDidVote" : "voteDidNotVote");
+  return recorded ? `${choicesOf(poll)[choice]} (${t("voteRecorded")})` : choicesOf(poll)[choice];
 }
 
 /**
- * Returns a row for each choice, voter and receipt, under the headings "pollColumns".
+ * Returns a row for the outcome and for each choice, member and receipt, under the headings "pollColumns".
  * @param {Poll} poll with its lists
  */
 export function rowsOf(poll) {
   const choices = choicesOf(poll), opened = new Date(poll.opened ?? 0).toLocaleString("sv"); // the format of ISO 8601
+  const { outcome, roll = [], absent = [], not_taking_part: notTakingPart = [], receipts = [] } = poll;
+  const giverOf = (/** @type {Voter} */ v) => (v.proxy_erased ? orErased() : v.proxy_for ?? "");
   return [
-    ...choices.map((choice, i) => [t("pollResult"), "", "", choice, String(poll.counts?.[i] ?? 0)]),
-    ...(poll.roll ?? []).map((v) => [t("voteRoll"), nameOf(v), v.proxy_for ?? "", ballotOf(poll, v), ""]),
-    ...(poll.receipts ?? []).map(({ code, choice = 0 }) => [t("voteReceipts"), code, "", choices[choice], ""]),
+    ...outcome ? [[t("pollOutcome"), "", "", t(`decision_${outcome}`), ""]] : [],
+    ...(poll.counts ?? []).map((count, i) => [t("pollResult"), "", "", choices[i], String(count)]),
+    ...roll.map((v) => [t("voteRoll"), orErased(v.name), giverOf(v), ballotOf(poll, v), ""]),
+    ...notTakingPart.map(({ name }) => [t("list_not_taking_part"), orErased(name), "", "", ""]),
+    ...absent.map(({ name }) => [t("list_absent"), orErased(name), "", "", ""]),
+    ...receipts.map(({ code, choice = 0 }) => [t("voteReceipts"), code, "", choices[choice], ""]),
   ].map((row) => [opened, poll.question, t(`poll_${poll.kind}`), ...row]);
 }

@@ -9,6 +9,7 @@ import {
   actionButton, box, button, choice, feedbackArea, field, heading, hint, select, toolButton,
 } from "../../../../web/page/ui/widgets.js";
 import { chatModes } from "../meetingfields.js";
+import { streamControl } from "./streaming.js";
 
 /** @import { Control, HostControls } from "../../state/hostcontrols.js" */
 /** @import { Moderation } from "../../state/moderation.js" */
@@ -26,11 +27,11 @@ export const hostToggle = () => toolButton("shield", t("hostButton"), {
  */
 export function hostPanel(moderation) {
   const { controls, context: { session } } = moderation, { feedback } = controls;
-  const { recording } = moderation.call.state.room;
+  const { recording, stream } = moderation;
   const props = {
     id: "host", popover: "auto", role: "dialog", onfocusout: foldBehindFocus, onbeforetoggle: returnFocus, ...FALLBACK,
   };
-  return memo("host", [controls.state, feedback.state, recording], () =>
+  return memo("host", [controls.state, feedback.state, recording, stream.state, stream.servers?.length], () =>
     h("div", { ...props, "aria-label": t("hostControls") },
       box("row spread",
         heading("h2", t("hostControls"), { autofocus: true }),
@@ -44,6 +45,7 @@ export function hostPanel(moderation) {
           { id: "record", class: recording ? "tonal destructive" : "tonal", icon: "recorder" },
           () => moderation.toggleRecording()),
         hint(t("recordHint")),
+        streamControl(moderation),
         box("group",
           toggle(controls, "lock", "lock"),
           toggle(controls, "allow-screen", "screenForAll"),

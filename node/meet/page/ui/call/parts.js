@@ -4,11 +4,13 @@ import { t } from "../../../../web/page/i18n.js";
 import { button } from "../../../../web/page/ui/widgets.js";
 import { GUIDE } from "../../state/context.js";
 import { groupCards } from "../groups/cards.js";
+import { keptChats } from "../groups/debrief.js";
 import { groupsPanel, groupsToggle } from "../groups/panel.js";
 import { openInvitation } from "../invitation.js";
 import { pollCard, pollsPanel, pollsToggle } from "../polls/panel.js";
 import { hostPanel, hostToggle } from "./hostpanel.js";
 import { interruptionCard, moderationView } from "./moderation.js";
+import { streamCard } from "./streaming.js";
 import { waitingCard } from "./waitingroom.js";
 
 /**
@@ -21,7 +23,11 @@ import { waitingCard } from "./waitingroom.js";
 export function callParts(moderation, groups, polls) {
   const { moderates, context: { client } } = moderation;
   return {
-    cards: [interruptionCard(moderation), waitingCard(moderation), ...groupCards(groups), pollCard(polls)],
+    cards: [
+      interruptionCard(moderation), streamCard(moderation), waitingCard(moderation), ...groupCards(groups),
+      pollCard(polls),
+    ],
+    chat: keptChats(groups),
     people: moderates && moderationView(moderation),
     panels: [pollsPanel(polls), groupsPanel(groups)],
     tools: moderates && hostToggle(),

@@ -2,17 +2,16 @@
 // The open groups. Participants can only choose one; hosts also see who is where, and run the groups.
 import { t } from "../../../../web/page/i18n.js";
 import { Feedback } from "../../../../web/page/state/feedback.js";
-import { entryOf } from "../../../../web/page/state/panels.js";
-import { openDialog } from "../../../../web/page/ui/dialogs.js";
 import { h } from "../../../../web/page/ui/elements.js";
-import { focus } from "../../../../web/page/ui/render.js";
 import {
-  actionButton, actionForm, box, button, feedbackArea, field, heading, hint, select, submitButton,
+  actionButton, actionForm, box, button, feedbackArea, field, heading, hint, submitButton,
 } from "../../../../web/page/ui/widgets.js";
-import { GROUPS_PANEL } from "../../state/groups/groups.js";
-import { minutesInput } from "./fields.js";
+import { GROUP_LIMIT } from "../../state/groups/layout.js";
+import { openWideDialog } from "../widedialog.js";
+import { Selection, roomColumns } from "./columns.js";
+import { minutesInput, returnSwitch } from "./fields.js";
 
-/** @import { Group, Groups, Person } from "../../state/groups/groups.js" */
+/** @import { Group, Groups } from "../../state/groups/groups.js" */
 
 /** In characters, as on the server. */
 const MESSAGE_LIMIT = 500;
@@ -37,6 +36,9 @@ function controls(groups) {
     box("row fill",
       actionButton(feedback, t("groupsEndSoon"), { id: "groups-end-soon", class: "small" }, () => groups.closeSoon()),
       actionButton(feedback, t("groupsEnd"), { id: "groups-end", class: "small caution" }, () => groups.closeGroups())),
+    returnSwitch("groups-return", Boolean(overview.may_return),
+      (on) => feedback.run("groups-return", () => groups.allowReturn(on))),
+    button(t("groupsAssign"), { id: "groups-assign", icon: "grid" }, () => reassign(groups)),
     overview.incomplete && hint(t("groupsIncomplete")));
 }
 
@@ -55,41 +57,29 @@ function section(groups, { id, name, help }) {
         key: `enter ${id}`, class: "enter tonal small", "aria-label": t("actionOn", { action: t("groupsEnter"), name }),
       }, () => groups.enter(id))),
     status && hint(status),
-    h("ul", { class: "stack tight", role: "list" }, present.map((person) => row(groups, person))));
+    h("ul", { class: "occupants", role: "list" },
+      present.map((person) => h("li", { key: `${person.id} ${person.name}` },
+        h("bdi", {}, person.name), person.stays && hint(t(`stays_${person.stays}`))))));
 }
 
 /**
+ * Each move takes effect immediately.
  * @param {Groups} groups
- * @param {Person} person
  */
-function row(groups, person) {
-  const { id, name, stays } = person, title = t("actionOn", { action: t("groupsMove"), name });
-  return h("li", { key: `${id} ${name}`, class: "row spread" },
-    box("lines", h("bdi", {}, name), stays && hint(t(`stays_${stays}`))),
-    id && button(t("groupsMove"), { class: "move plain small", "aria-label": title },
-      () => askDestination(groups, person, title)));
-}
-
-/**
- * @param {Groups} groups
- * @param {Person} person
- * @param {string} title
- */
-function askDestination(groups, person, title) {
-  const feedback = new Feedback();
-  const options = groups.rooms.filter(({ id }) => id !== person.in).map(({ id, name }) => ({ value: id, label: name }));
-  /** @param {Record<string, unknown>} fields */
-  async function move({ group }) {
-    await groups.move(person, String(group));
-    dialog.close();
-    focus(entryOf(GROUPS_PANEL)); // the person's row is about to go
-  }
-  const dialog = openDialog(title, ({ close }) => [
-    feedbackArea(feedback),
-    actionForm(feedback, "groups-move", move,
-      field(t("groupsDestination"), select({ id: "groups-destination", name: "group" }, options)),
-      box("row end",
-        button(t("cancel"), {}, close),
-        submitButton(feedback, t("groupsMove"), { id: "groups-move", class: "primary" }))),
-  ]);
+function reassign(groups) {
+  const selection = new Selection(), feedback = new Feedback();
+  openWideDialog(t("groupsAssign"), "assignment", ({ close }) => {
+    const { people = [], groups: open } = groups.state.overview;
+    const columns = groups.rooms.map(({ id, name }) => ({
+      key: id, name, people: people.filter((person) => person.in === id),
+      receive: (/** @type {string[]} */ ids) => feedback.run(`move ${ids}`, () => groups.move(ids, id)),
+    }));
+    return {
+      body: [feedbackArea(feedback), roomColumns(columns, selection)],
+      footer: box("row end",
+        groups.open && open.length < GROUP_LIMIT
+          && actionButton(feedback, t("groupsAdd"), { id: "assignment-add", icon: "add" }, () => groups.addGroup()),
+        button(t("close"), { class: "primary" }, close)),
+    };
+  });
 }

@@ -1,8 +1,7 @@
 // @ts-check
-// The cards above the tiles while groups are open: where the user is, a call for help, and the hosts' message.
+// The cards above the tiles while groups are open: where the user is, and who needs a host.
 import { t } from "../../../../web/page/i18n.js";
 import { h } from "../../../../web/page/ui/elements.js";
-import { iconButton } from "../../../../web/page/ui/widgets.js";
 import { formatDuration } from "../../state/format.js";
 import { GROUPS_PANEL } from "../../state/groups/groups.js";
 import { answerOf, cardAction, panelButton } from "../call/cardbuttons.js";
@@ -10,25 +9,38 @@ import { answerOf, cardAction, panelButton } from "../call/cardbuttons.js";
 /** @import { Card } from "../../../../web/page/ui/call/cards.js" */
 /** @import { Groups } from "../../state/groups/groups.js" */
 
+/** The latecomers whom a card names. */
+const NAME_LIMIT = 3;
+
 /** @param {Groups} groups */
-export const groupCards = (groups) => [placeCard(groups), helpCard(groups), messageCard(groups)];
+export const groupCards = (groups) => [placeCard(groups), helpCard(groups)];
 
 /**
  * @param {Groups} groups
  * @returns {Card}
  */
 function placeCard(groups) {
-  const { call, open, own, moderates } = groups, mayChoose = groups.state.overview.may_choose;
-  const { seconds } = groups.countdown.state;
-  const outside = moderates ? "groupsInMainRoom" : mayChoose ? "groupsChooseOne" : "groupsUnassigned";
+  const { call, open, own, home, moderates } = groups, { seconds } = groups.countdown.state;
+  const { may_choose: mayChoose, may_return: mayReturn } = groups.state.overview;
+  const outside = moderates || home ? "groupsInMainRoom" : mayChoose ? "groupsChooseOne" : "groupsUnassigned";
+  const helpLabel = t(groups.helpAsked ? "groupsCancelHelp" : "groupsAskHelp");
+  /**
+   * A phone only shows the icon of a brief button. In the main room, the way to a group keeps its label.
+   * @type {(id: string, icon: string, brief: unknown) => import("../../../../web/page/ui/widgets.js").ButtonProps}
+   */
+  const look = (id, icon, brief) => ({ id, icon, class: brief ? "brief" : "" });
   return {
     id: "groups-place", level: "info", live: { role: "status" },
     text: own ? t("groupsYouAreIn", { name: own.name }) : open ? t(outside) : "",
     controls: open && [
       seconds !== undefined && h("span", { id: "groups-timer", role: "timer" }, formatDuration(seconds)),
-      own && !moderates && cardAction(groups, GROUPS_PANEL, t(own.help ? "groupsCancelHelp" : "groupsAskHelp"),
-        { id: "groups-ask" }, () => groups.toggleHelp()),
-      mayChoose && panelButton(call, GROUPS_PANEL, t("groups"), { id: "groups-list" }),
+      !moderates && (own || !mayChoose) && cardAction(groups, GROUPS_PANEL, helpLabel,
+        look("groups-ask", groups.helpAsked ? "clock" : "help", own ?? home), () => groups.toggleHelp()),
+      !mayChoose && own && mayReturn && cardAction(groups, GROUPS_PANEL, t("mainRoom"),
+        look("groups-leave", "back", true), () => groups.enter("")),
+      !mayChoose && home && cardAction(groups, GROUPS_PANEL, t("groupsBackTo", { name: home.name }),
+        look("groups-back", "grid", false), () => groups.enter(home.id)),
+      mayChoose && panelButton(call, GROUPS_PANEL, t("groups"), look("groups-list", "grid", own)),
     ],
   };
 }
@@ -38,24 +50,18 @@ function placeCard(groups) {
  * @returns {Card}
  */
 function helpCard(groups) {
-  const { calling } = groups, first = calling.at(0), label = t("groupsEnter");
+  const { calling, latecomers } = groups, label = t("groupsEnter");
+  const first = calling.at(0) ?? (latecomers.length > 0 ? groups.rooms[0] : undefined);
   const visit = first && cardAction(groups, GROUPS_PANEL, label, {
     id: "groups-visit", class: "primary", "aria-label": t("actionOn", { action: label, name: first.name }),
   }, () => groups.enter(first.id));
+  const more = latecomers.length > NAME_LIMIT ? ` +${latecomers.length - NAME_LIMIT}` : "";
+  const sentences = [
+    calling.length > 0 && t("groupsHelpFor", { names: calling.map(({ name }) => name).join(", ") }),
+    latecomers.length > 0 && t("groupsLatecomers", { names: `${latecomers.slice(0, NAME_LIMIT).join(", ")}${more}` }),
+  ];
   return {
-    id: "groups-help", level: "wait", live: { role: "status" },
-    text: first ? t("groupsHelpFor", { names: calling.map(({ name }) => name).join(", ") }) : "",
+    id: "groups-help", level: "wait", live: { role: "status" }, text: sentences.filter(Boolean).join(" · "),
     controls: visit, answer: visit && answerOf(label, visit),
   };
 }
-
-/**
- * @param {Groups} groups
- * @returns {Card}
- */
-const messageCard = (groups) => ({
-  id: "groups-message", text: groups.state.message, level: "info", live: { role: "alert" },
-  controls: iconButton("close", t("dismiss"), {
-    "data-focus-fallback": "grid", onclick: () => groups.dismissMessage(),
-  }),
-});

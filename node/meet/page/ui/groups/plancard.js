@@ -7,7 +7,8 @@ import {
   actionForm, box, button, choice, feedbackArea, field, heading, hint, submitButton,
 } from "../../../../web/page/ui/widgets.js";
 import { editRow, removeRow } from "../../state/groups/plan.js";
-import { minutesInput, nameInput } from "./fields.js";
+import { problemList } from "../problems.js";
+import { minutesInput, nameInput, returnSwitch } from "./fields.js";
 
 /** @import { GroupPlan, Row } from "../../state/groups/plan.js" */
 
@@ -19,7 +20,7 @@ const nameID = (key) => `plan-name-${key}`;
  * @param {boolean} withMembers only those who sign in can be recognised
  */
 export function planCard(plan, withMembers) {
-  const { feedback, state: { rows, choose, minutes } } = plan;
+  const { feedback, state: { rows, choose, mayReturn, minutes, problems } } = plan;
   function add() {
     const added = plan.addGroup();
     if (added) focus(nameID(plan.state.lastKey));
@@ -32,10 +33,12 @@ export function planCard(plan, withMembers) {
         type: "checkbox", role: "switch", checked: choose,
         onchange: ({ target }) => plan.set({ choose: target.checked }),
       }, t("groups_choose"), ""),
+      !choose && returnSwitch("plan-return", mayReturn, (on) => plan.set({ mayReturn: on })),
       field(t("groupsMinutes"), minutesInput({
         id: "plan-minutes", value: minutes, oninput: ({ target }) => plan.set({ minutes: target.value }),
       })),
       feedbackArea(feedback),
+      problemList(problems),
       box("row", submitButton(feedback, t("save"), { id: "plan-save", class: "tonal" }))));
 }
 

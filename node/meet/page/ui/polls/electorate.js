@@ -1,18 +1,14 @@
 // @ts-check
-// The dialog in which the chair chooses who may vote, records the proxies, and opens the vote.
+// The form in which the chair chooses who may vote, and records the proxies, without a list of members.
 import { t } from "../../../../web/page/i18n.js";
-import { Feedback } from "../../../../web/page/state/feedback.js";
-import { openDialog } from "../../../../web/page/ui/dialogs.js";
 import { h, memo } from "../../../../web/page/ui/elements.js";
 import { focus } from "../../../../web/page/ui/render.js";
+import { actionForm, box, button, feedbackArea, hint, select } from "../../../../web/page/ui/widgets.js";
 import {
-  actionForm, box, button, choice, feedbackArea, hint, select, submitButton,
-} from "../../../../web/page/ui/widgets.js";
-import {
-  Electorate, addProxy, chooseVoters, editProxy, isIdentified, possibleHolders, removeProxy, setVoter,
+  addProxy, chooseVoters, editProxy, isIdentified, possibleHolders, removeProxy, setVoter,
 } from "../../state/polls/electorate.js";
 
-/** @import { State, Voters } from "../../state/polls/electorate.js" */
+/** @import { Electorate, State } from "../../state/polls/electorate.js" */
 
 /** In characters, as on the server. */
 const NAME_LIMIT = 60;
@@ -21,32 +17,25 @@ const NAME_LIMIT = 60;
 const absentID = (key) => `vote-absent-${key}`;
 
 /**
- * @param {import("../../state/polls/agenda.js").Agenda} agenda
- * @param {import("../../state/polls/results.js").Poll} poll
- * @param {Voters} previous
+ * @param {Electorate} electorate
+ * @param {string[]} missing the names of earlier voters who have no ballot now
+ * @param {import("../../../../web/page/state/feedback.js").Feedback} feedback
+ * @param {() => Promise<unknown>} open
  */
-export function chooseElectorate(agenda, poll, previous) {
-  const electorate = new Electorate(previous), feedback = new Feedback();
-  async function open() {
-    await agenda.open(poll, electorate.request);
-    dialog.close();
-  }
+export function electorateForm(electorate, missing, feedback, open) {
+  const { voters, proxies } = electorate.state;
   function add() {
     electorate.update(addProxy, { for: "", holder: "" });
     focus(absentID(electorate.state.lastKey));
   }
-  const dialog = openDialog(poll.question, ({ close }) => {
-    const { voters, proxies } = electorate.state;
-    return actionForm(feedback, "vote-open", open,
-      memo("voters", [voters], () => voterList(electorate)),
-      box("stack tight", proxies.map((proxy) => memo(String(proxy.key), [proxy], () => proxyRow(electorate, proxy)))),
-      box("row", button(t("voteAddProxy"), { id: "vote-add-proxy", icon: "add", class: "small" }, add)),
-      h("p", { id: "vote-total", role: "status" }, t("voteBallots", { n: voters.length + proxies.length })),
-      feedbackArea(feedback),
-      box("row end",
-        button(t("cancel"), {}, close),
-        submitButton(feedback, t("voteOpen"), { id: "vote-open", class: "primary" })));
-  }, { class: "sheet activity" });
+  const form = actionForm(feedback, "vote-open", open,
+    feedbackArea(feedback),
+    missing.length > 0 && h("p", { id: "vote-missing", class: "alert calm" },
+      t("voteMissing", { names: missing.join(", ") })),
+    memo("voters", [voters], () => voterList(electorate)),
+    box("stack tight", proxies.map((proxy) => memo(String(proxy.key), [proxy], () => proxyRow(electorate, proxy)))),
+    box("row", button(t("voteAddProxy"), { id: "vote-add-proxy", icon: "add", class: "small" }, add)));
+  return h("form", { ...form.props, id: "voters" }, form.children);
 }
 
 /** @param {Electorate} electorate */
@@ -60,10 +49,12 @@ function voterList(electorate) {
         () => electorate.update(chooseVoters, () => true)),
       button(t("voteIdentified"), { id: "vote-identified", class: "small" },
         () => electorate.update(chooseVoters, isIdentified))),
-    box("choices listing", people.map(({ id, name, kind }) => choice({
-      type: "checkbox", value: id, checked: voters.includes(id),
-      onchange: ({ target }) => electorate.update(setVoter, id, target.checked),
-    }, name, t(kind === "host" ? "markHost" : `visitor_${kind}`)))));
+    box("seats listing", people.map(({ id, name, kind }) => h("label", { class: "seat" },
+      h("input", {
+        type: "checkbox", value: id, checked: voters.includes(id),
+        onchange: ({ target }) => electorate.update(setVoter, id, target.checked),
+      }),
+      h("bdi", {}, name), " ", h("small", {}, t(kind === "host" ? "markHost" : `visitor_${kind}`))))));
 }
 
 /**
@@ -72,7 +63,7 @@ function voterList(electorate) {
  */
 function proxyRow(electorate, { key, for: absent, holder }) {
   const holders = possibleHolders(electorate.state).map(({ id, name }) => ({ value: id, label: name }));
-  return h("div", { class: "proxy part stack tight", "data-focus-fallback": "vote-add-proxy" },
+  return h("div", { class: "proxy part", "data-focus-fallback": "vote-add-proxy" },
     box("pair",
       h("label", {}, t("voteAbsent"), h("input", {
         id: absentID(key), required: true, maxlength: NAME_LIMIT, autocomplete: "off", value: absent,

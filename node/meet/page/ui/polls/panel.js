@@ -21,7 +21,7 @@ export function pollsPanel(polls) {
   return sidePanel(call, { id: POLLS_PANEL }, memo("content", inputs, () => box("scroll activity",
     feedbackArea(agenda.feedback),
     current && currentPoll(polls, current),
-    moderates && agendaView(agenda, true))));
+    agendaView(agenda, polls))));
 }
 
 /**

@@ -2,44 +2,89 @@
 // The result of a poll or a vote.
 import { number, t } from "../../../../web/page/i18n.js";
 import { h, memo } from "../../../../web/page/ui/elements.js";
-import { box, hint } from "../../../../web/page/ui/widgets.js";
-import { choicesOf, listsOf, turnoutOf } from "../../state/polls/results.js";
+import { box, hint, icon } from "../../../../web/page/ui/widgets.js";
+import { CHOICE_LOOKS, choicesOf, explain, groupsOf, partiesOf } from "../../state/polls/results.js";
 
 /** @import { Agenda } from "../../state/polls/agenda.js" */
-/** @import { Poll } from "../../state/polls/results.js" */
+/** @import { Poll, Voter } from "../../state/polls/results.js" */
+
+const SYMBOLS = { adopted: "done", rejected: "close", no_quorum: "warning", cancelled: "minus" };
+
+/** @param {number} share from 0 to 1; a text beside the bar must give the figure */
+export const gauge = (share) => h("span", { class: "gauge", style: { "--share": `${100 * share}%` } });
 
 /** @param {Poll} poll */
 export function tally(poll) {
-  const counts = poll.counts ?? [], max = Math.max(1, counts.reduce((sum, n) => sum + n, 0));
-  return h("ul", { class: "stack tight", role: "list" }, choicesOf(poll).map((choice, i) =>
-    h("li", { class: "tally" },
-      h("bdi", {}, choice), h("strong", {}, number(counts[i] ?? 0, 0)),
-      h("meter", { max, value: counts[i] ?? 0, "aria-hidden": true }))));
+  const counts = poll.counts ?? [], total = Math.max(1, counts.reduce((sum, n) => sum + n, 0));
+  const formal = poll.kind !== "quick";
+  return h("ul", { class: ["tallies", formal && "formal"], role: "list" }, choicesOf(poll).map((choice, i) =>
+    h("li", { class: ["tally", formal && CHOICE_LOOKS[i]] },
+      h("bdi", {}, choice), h("strong", {}, number(counts[i] ?? 0, 0)), gauge((counts[i] ?? 0) / total))));
 }
+
+/** @param {Poll} poll */
+export const verdict = ({ outcome }) =>
+  outcome && h("p", { class: ["verdict", outcome] }, icon(SYMBOLS[outcome]), t(`decision_${outcome}`));
+
+/** @param {Poll} poll */
+export const hasLists = ({ kind, outcome }) => kind !== "quick" && outcome !== "cancelled";
 
 /**
  * @param {Agenda} agenda
  * @param {Poll} poll a closed one
- * @param {string[]} [receipts] the user's own
  */
-export const resultView = (agenda, poll, receipts = []) =>
-  box("stack tight", tally(poll), hint(turnoutOf(poll)), poll.kind !== "quick" && lists(agenda, poll, receipts));
+export const resultView = (agenda, poll) => box("stack tight",
+  verdict(poll), poll.counts && tally(poll), box("lines reasons", explain(poll).map((line) => hint(line))),
+  hasLists(poll) && lists(agenda, poll));
+
+/** @param {Voter} voter */
+function nameItem(voter) {
+  const { name, holder } = partiesOf(voter);
+  return h("li", {}, h("bdi", {}, name), voter.recorded && "*",
+    holder && [" ", h("small", {}, t("memberProxyTo", { name: holder }))]);
+}
+
+/** @param {Poll} vote with its lists */
+export const nameLists = (vote) => box("name-lists",
+  groupsOf(vote).map(({ look, title, voters }) => h("div", { class: look, style: { "--names": String(voters.length) } },
+    h("strong", {}, `${title} (${number(voters.length, 0)})`),
+    h("ul", { role: "list" }, voters.map(nameItem)))),
+  vote.roll?.some(({ recorded }) => recorded) && hint(`* ${t("voteRecordedNote")}`),
+  Boolean(vote.withheld) && hint(t("voteWithheld", { n: vote.withheld })));
+
+/** @param {Poll} vote with its lists */
+const receiptList = (vote) => vote.receipts && box("receipts",
+  h("strong", {}, t("voteReceipts")),
+  h("ul", { role: "list" }, vote.receipts.map(({ code, choice = 0 }) =>
+    h("li", {}, h("code", {}, code), " ", choicesOf(vote)[choice]))));
 
 /**
  * The published lists of a vote, which load when the user opens them.
  * @param {Agenda} agenda
  * @param {Poll} vote
- * @param {string[]} receipts
  */
-function lists(agenda, vote, receipts) {
-  const loaded = agenda.state.lists.get(vote.id);
+function lists(agenda, vote) {
+  const loaded = agenda.listsOf(vote);
   return h("details", { class: "lists", ontoggle: ({ target }) => target.open && agenda.loadLists(vote) },
     h("summary", {}, t("voteLists")),
-    memo("lists", [loaded, ...receipts], () =>
-      h("div", { class: "stack tight listing", tabindex: 0, role: "group", "aria-label": t("voteLists") },
-        loaded?.error && hint(loaded.error),
-        loaded?.poll && listsOf(loaded.poll, receipts).map(({ title, entries }) => [
-          h("strong", {}, title),
-          h("ul", { role: "list" }, entries.map(([action, name]) => h("li", {}, t("actionOn", { action, name })))),
-        ]))));
+    memo("lists", [loaded], () => box("stack tight listing",
+      loaded?.error && hint(loaded.error),
+      loaded?.poll && [nameLists(loaded.poll), receiptList(loaded.poll)])));
+}
+
+/**
+ * Says whether the user's secret ballots are in the count. Their receipts stay folded, because whoever sees one on a
+ * shared screen can look up its choice.
+ * @param {import("../../state/polls/polls.js").Polls} polls
+ * @param {Poll} vote
+ */
+export function ownReceipts(polls, vote) {
+  const codes = polls.ballots.of(vote).flatMap(({ receipt }) => receipt ?? []), verified = polls.verified(vote);
+  return codes.length > 0 && vote.outcome !== "cancelled" && box("stack tight",
+    h("p", { class: ["verification", verified === false && "alert"], role: "status" },
+      verified !== undefined && t(verified ? "voteVerified" : "voteAltered")),
+    h("details", { class: "own-receipts" },
+      h("summary", {}, t("voteOwnReceipts")),
+      hint(t("voteOwnReceiptsHint")),
+      codes.map((code) => h("p", {}, h("code", {}, code)))));
 }

@@ -19,34 +19,37 @@ export function chatToggle(call) {
     { "aria-label": n ? t("unreadChat", { n }) : null }, " ", h("b", { id: "chat-count" }, n > 0 && n));
 }
 
-/** @param {Call} call */
-export function chatPanel(call) {
+/**
+ * @param {Call} call
+ * @param {import("./screen.js").CallParts} parts
+ */
+export function chatPanel(call, { chat: above }) {
   const { chat: { messages }, room: { self }, panel } = call.state, open = panel === "chat";
   const moderates = Boolean(self.role && call.extension.deleteMessage);
   return sidePanel(call, { id: "chat", closeLabel: t("closeChat") },
+    above,
     hint(t("chatEmpty"), { id: "chat-empty", hidden: messages.length > 0 }),
     // state/chat.js announces each message, together with its sender.
     memo("messages", [messages, open, moderates], () => h("div", {
       id: "messages", "aria-live": "off", "aria-labelledby": "chat-title", "data-focus-fallback": "messages",
       ...logProps(open, messages.findLast(({ mine }) => mine)?.key),
     }, messages.map((message) =>
-      memo(message.key, [message, moderates], () => messageView(call, message, moderates))))),
+      memo(message.key, [message, moderates], () => messageView(message, moderates ? call : undefined))))),
     composer(call));
 }
 
 /**
- * @param {Call} call
  * @param {Message} message
- * @param {boolean} moderates
+ * @param {Call} [call] if the user may delete messages
  */
-function messageView(call, { id, from, name, marks, text, timestamp, edited, mine, delivery }, moderates) {
-  const date = new Date(timestamp);
-  const remove = () => call.attempt(() => call.extension.deleteMessage?.({ id, identity: from }));
-  return h("div", { class: [mine && "mine"], "data-delivery": delivery || null },
+export function messageView({ id, from, name, marks, text, timestamp, edited, mine, delivery }, call) {
+  const date = new Date(timestamp), deletable = call && from !== "";
+  const remove = () => call?.attempt(() => call.extension.deleteMessage?.({ id, identity: from }));
+  return h("div", { class: [mine && "mine", !from && "announcement"], "data-delivery": delivery || null },
     h("p", { class: "from" },
       h("bdi", {}, mine ? t("you", { name }) : name), " ", h("span", { class: "mark" }, marks), " ",
       h("time", { datetime: date.toISOString() }, clock(date)), edited && ` (${t("edited")})`,
-      moderates && iconButton("trash", t("deleteMessageOf", { name }), { title: t("deleteMessage"), onclick: remove }),
+      deletable && iconButton("trash", t("deleteMessageOf", { name }), { title: t("deleteMessage"), onclick: remove }),
       delivery && delivery !== "sent"
         && h("span", { class: "delivery" }, t(delivery === "pending" ? "chatPending" : "chatForbidden"))),
     h("p", { class: "body", dir: "auto" }, textWithLinks(text)));

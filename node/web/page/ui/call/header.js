@@ -5,7 +5,7 @@ import { number, t } from "../../i18n.js";
 import { handQueue } from "../../state/hands.js";
 import { placeOf } from "../../state/names.js";
 import { onlyListens } from "../../state/permissions.js";
-import { privacyNotices } from "../../state/privacy.js";
+import { noticesOf } from "../../state/privacy.js";
 import { cameraOnUnseen } from "../../state/selfview.js";
 import { turnPage } from "../../state/stage.js";
 import { h } from "../elements.js";
@@ -79,10 +79,10 @@ function connection({ self, participants, quality, recovering, connection: { rtt
  * @returns {Indicator[]}
  */
 export function indicatorsOf(state) {
-  const { room, subtitles } = state, camera = cameraOnUnseen(state) ? t("cameraStillOn") : "";
-  const { recording, transcribing, trouble } = privacyNotices(room.recording, subtitles.status);
+  const { room, meeting } = state, camera = cameraOnUnseen(state) ? t("cameraStillOn") : "";
+  const { recording, transcribing, trouble } = noticesOf(state);
   return [
-    { id: "recording", symbol: "recorder", sentence: recording, label: t("recordingTab") },
+    { id: "recording", symbol: "recorder", sentence: recording, label: t(meeting.streamed ? "live" : "recordingTab") },
     { id: "transcribing", symbol: "subtitles", sentence: transcribing, label: t("transcribingShort") },
     { id: "camera-on", symbol: "cam", sentence: camera, label: t("cameraStillOnShort") },
     { id: "speech-trouble", symbol: "warning", sentence: trouble },

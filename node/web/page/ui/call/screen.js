@@ -21,6 +21,7 @@ import { toolbar } from "./toolbar.js";
  * @typedef {object} CallParts what a feature adds to the screen
  * @property {(import("./cards.js").Card | false)[]} [cards] above the tiles
  * @property {Child} [people] at the top of the participant list
+ * @property {Child} [chat] above the messages
  * @property {Child} [panels] each a sidePanel
  * @property {Child} [tools] one button of the toolbar
  * @property {Child} [more] buttons of the More menu
@@ -48,7 +49,7 @@ function screen(call) {
   header(call),
   box("stage",
     cardsView(call, parts), stage(call),
-    peoplePanel(call, parts), transcriptPanel(call), chatPanel(call), networkPanel(call), parts.panels),
+    peoplePanel(call, parts), transcriptPanel(call), chatPanel(call, parts), networkPanel(call), parts.panels),
   toolbar(call, parts), deviceMenus(call), settingsDialog(call), parts.overlays);
 }
 

@@ -25,10 +25,10 @@ const available = ({ state: { subtitles } }) => subtitles.status.state !== "stop
 
 /** @param {Call} call */
 export function subtitlesToggle(call) {
-  const { startSubtitles } = call.extension;
+  const { startSubtitles } = call;
   return toolButton("subtitles", t("subtitles"), {
     id: "subtitles-toggle", "aria-pressed": call.state.subtitles.shown, hidden: !available(call) && !startSubtitles,
-    onclick: () => toggleSubtitles(call, startSubtitles && (() => startSubtitles(call))),
+    onclick: () => toggleSubtitles(call, startSubtitles),
   });
 }
 

@@ -1,0 +1,26 @@
+// @ts-check
+// What the chair decides about a poll when it opens, beside who may vote.
+import { Store } from "../../../../web/page/state/store.js";
+
+/**
+ * @typedef {object} Place where the chair is
+ * @property {boolean} groupsOpen
+ * @property {boolean} inGroup
+ * @property {boolean} webinar
+ */
+
+/** @extends {Store<{audience: string, majority: string}>} majority is "" for that of the meeting's rules */
+export class Terms extends Store {
+  /**
+   * A poll that is opened in a group stays there, unless the chair says otherwise.
+   * @param {import("./results.js").Poll} poll
+   * @param {Place} place
+   * @param {boolean} [mayLimit] all nodes know other audiences than everyone
+   */
+  constructor({ kind }, place, mayLimit) {
+    super({ audience: place.inGroup && mayLimit ? "room" : "everyone", majority: "" });
+    this.place = place;
+    const limited = [...place.groupsOpen ? ["room"] : [], ...kind === "quick" ? [] : ["voters"]];
+    this.audiences = ["everyone", ...mayLimit ? limited : []];
+  }
+}

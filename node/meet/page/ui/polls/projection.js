@@ -1,0 +1,44 @@
+// @ts-check
+// A result for a projector or a shared screen. It has nothing that only its viewer may know.
+import { t } from "../../../../web/page/i18n.js";
+import { h } from "../../../../web/page/ui/elements.js";
+import { box, button, hint } from "../../../../web/page/ui/widgets.js";
+import { explain } from "../../state/polls/results.js";
+import { openWideDialog } from "../widedialog.js";
+import { hasLists, nameLists, tally, verdict } from "./results.js";
+
+/** @import { Agenda } from "../../state/polls/agenda.js" */
+/** @import { Poll } from "../../state/polls/results.js" */
+
+/**
+ * @param {Agenda} agenda
+ * @param {Poll} poll a closed one
+ */
+export const projectButton = (agenda, poll) => button(t("pollProject"), {
+  class: "project small", icon: "expand",
+  "aria-label": t("actionOn", { action: t("pollProject"), name: poll.question }),
+}, () => openWideDialog(poll.question, "projection", () => ({ body: projectedResult(agenda, poll) })));
+
+/**
+ * Returns the lists as a webinar's audience gets them.
+ * @param {Poll} poll with its lists
+ * @returns {Poll}
+ */
+function forAudience(poll) {
+  const { roll = [], not_taking_part: others = [] } = poll, known = roll.filter(({ hidden }) => !hidden);
+  const withheld = [...roll, ...others].filter(({ hidden }) => hidden).length;
+  return withheld ? { ...poll, roll: known, withheld, absent: [], not_taking_part: [] } : poll;
+}
+
+/**
+ * @param {Agenda} agenda
+ * @param {Poll} poll a closed one
+ */
+export function projectedResult(agenda, poll) {
+  const loaded = agenda.listsOf(poll), connect = () => hasLists(poll) && agenda.loadLists(poll);
+  return h("div", { key: "result", class: "projected", connect },
+    box("headline", verdict(poll), box("stack tight", explain(poll).map((line) => h("p", {}, line)))),
+    poll.counts && tally(poll),
+    loaded?.error && hint(loaded.error),
+    loaded?.poll && nameLists(forAudience(loaded.poll)));
+}
