@@ -21,10 +21,11 @@ const (
 
 // vote has the fields of a reply that describe a poll.
 type vote struct {
-	State   string
-	Turnout int
-	Current struct{ Ballots []struct{ Number int } }
-	Roll    []struct {
+	State        string
+	Cancellation string
+	Turnout      int
+	Current      struct{ Ballots []struct{ Number int } }
+	Roll         []struct {
 		Name   string
 		Voted  bool
 		Choice *int
@@ -44,7 +45,8 @@ func (r *run) chair(s Step) bool {
 		CloseGroups: func() { r.regroup(node, "close", nil, r.everyoneIn(func(int) string { return "" })) },
 		OpenVote:    func() { r.openVote(node, s.Arg) },
 		Vote:        func() { r.vote(s) },
-		CloseVote:   func() { r.request(node, Host, "POST "+motion+"/close", nil) },
+		CloseVote:   func() { r.endVote(node, history.Close) },
+		CancelVote:  func() { r.endVote(node, history.Cancel) },
 	}[s.Op]
 	if ok {
 		r.steps.Go(action)
@@ -135,12 +137,19 @@ func (r *run) vote(s Step) {
 				e.Key, e.ID = "voter/"+s.Target, answer.Receipt
 				r.record(e)
 				return
-			case "already_voted", "poll_closed":
+			case "already_voted", "poll_closed", "poll_cancelled":
 				return
 			}
 		}
 		time.Sleep(ballotInterval)
 	}
+}
+
+// endVote sends one request, and records it with its error.
+func (r *run) endVote(node, how string) {
+	e := history.Event{Kind: history.Call, Name: history.EndVote, Since: r.now(), Node: node, Value: how}
+	e.Error = r.request(node, Host, "POST "+motion+"/"+how, nil).Code
+	r.record(e)
 }
 
 // finishVote closes the vote after the last fault, if it was opened.
@@ -150,7 +159,7 @@ func (r *run) finishVote() {
 	}
 	for range ballotAttempts {
 		code := r.request(r.running()[0].Name(), Host, "POST "+motion+"/close", nil).Code
-		if slices.Contains([]string{"", "no_poll", "poll_not_opened"}, code) {
+		if slices.Contains([]string{"", "no_poll", "poll_not_opened", "poll_cancelled"}, code) {
 			return
 		}
 		time.Sleep(ballotInterval)
@@ -166,6 +175,7 @@ func (r *run) observeCouncil(node string, entries map[string]string) {
 	}
 	result := r.request(node, Host, "GET "+motion, nil)
 	entries["vote"], entries["turnout"] = result.State, fmt.Sprint(result.Turnout)
+	entries["cancellation"] = result.Cancellation
 	for _, voter := range result.Roll {
 		switch key := "voter/" + strings.TrimSuffix(voter.Name, " (guest)"); {
 		case voter.Choice != nil:

@@ -13,6 +13,7 @@ const (
 	OpenVote    Op = "open-vote" // Arg is its kind
 	Vote        Op = "vote"      // the user Target casts a ballot, as a tab does that knows of no other
 	CloseVote   Op = "close-vote"
+	CancelVote  Op = "cancel-vote"
 )
 
 var councilActions = []Op{HostMute, HostMute, Remove, Lock}
@@ -37,5 +38,8 @@ func (g *generator) council(from, until time.Duration) {
 	}
 	if g.oneIn(2) {
 		g.add(Step{At: after(from), Op: CloseVote})
+	}
+	if g.oneIn(4) {
+		g.add(Step{At: after(from), Op: CancelVote})
 	}
 }

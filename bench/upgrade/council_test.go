@@ -14,63 +14,118 @@ import (
 	adminpb "maille/proto/admin"
 )
 
-// Groups and polls are refused until the last node is upgraded, and a stored result survives a rollback.
-func TestGroupsAndPollsNeedAllNodesUpgraded(t *testing.T) {
+// council is a meeting on three nodes, of which the last runs the older release.
+type council struct {
+	t            *testing.T
+	older, newer release
+	nodes        []*node
+	meeting      string
+	pass         string // the host's
+}
+
+// startCouncil skips the test unless the older release has one table of the store, and lacks another.
+func startCouncil(t *testing.T, has, lacks string) *council {
 	if *olderBinary == "" || *newerBinary == "" {
 		t.Skip("needs -older and -newer; run make upgrade-test")
 	}
 	env := []string{"MAILLE_MEETINGS_ENABLED=true"}
-	older, newer := release{"older", *olderBinary, env}, release{"newer", *newerBinary, env}
-	binary, err := os.ReadFile(older.binary)
+	c := &council{t: t, older: release{"older", *olderBinary, env}, newer: release{"newer", *newerBinary, env}}
+	binary, err := os.ReadFile(c.older.binary)
 	must(t, err)
-	if !bytes.Contains(binary, []byte("meet/shard/")) || bytes.Contains(binary, []byte("meet/poll/")) {
-		t.Skip("needs an older release that has the meeting service, but no polls")
+	if !bytes.Contains(binary, []byte(has)) || bytes.Contains(binary, []byte(lacks)) {
+		t.Skipf("needs an older release that has %s, but not %s", has, lacks)
 	}
 	webhooks := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(webhooks.Close)
-	nodes := newNodes(t, older, webhooks.URL)
-	start := func(releases ...release) {
-		for i, n := range nodes {
-			n.start(releases[i])
-		}
-		for _, n := range nodes {
-			eventually(t, n.restartSafe)
-		}
-	}
-	start(newer, newer, older)
+	c.nodes = newNodes(t, c.older, webhooks.URL)
+	c.start(c.newer, c.newer, c.older)
 	m := new(adminpb.Meeting)
-	must(t, nodes[0].admin(m, "meeting", "create", "Council"))
+	must(t, c.nodes[0].admin(m, "meeting", "create", "Council"))
 	_, hostKey, _ := strings.Cut(m.HostLink, "#host=")
-	var host struct{ Pass string }
-	expect := func(request, body, want string) {
-		t.Helper()
-		method, route, _ := strings.Cut(request, " ")
-		eventually(t, func() error {
-			url := path.Join("/m/api/meetings", m.Id, route)
-			status, response, err := nodes[0].request(method, signalPort, url, host.Pass, []byte(body))
-			if got := fmt.Sprint(status, " ", string(response), err); !strings.Contains(got, want) {
-				return fmt.Errorf("%s gets %s, want %s", request, got, want)
-			}
-			_ = json.Unmarshal(response, &host) // only the first response has a pass
-			return nil
-		})
-	}
-	const groups = `{"groups": [{"name": "A"}]}`
-	expect("POST open", fmt.Sprintf(`{"host": %q}`, hostKey), "200 ")
-	expect("POST polls", `{"id": "p", "kind": "quick", "question": "When?", "choices": ["Now", "Later"]}`, "204 ")
-	expect("POST polls/p/open", "{}", "all nodes upgraded")
-	expect("POST groups/open", groups, "all nodes upgraded")
+	c.meeting = m.Id
+	c.expect("POST open", fmt.Sprintf(`{"host": %q}`, hostKey), "200 ")
+	return c
+}
 
-	stop(t, nodes[2])
-	nodes[2].start(newer)
-	eventually(t, nodes[2].restartSafe)
-	expect("POST groups/open", groups, "204 ")
-	expect("POST polls/p/open", "{}", "204 ")
-	expect("POST polls/p/ballot", `{"choice": 1, "nonce": "a nonce of twenty characters"}`, "204 ")
-	expect("POST polls/p/close", "{}", "204 ")
-	for _, r := range []release{older, newer} {
-		stop(t, nodes...)
-		start(r, r, r)
+func (c *council) start(releases ...release) {
+	for i, n := range c.nodes {
+		n.start(releases[i])
 	}
-	expect("GET polls/p", "", `"counts":[0,1]`)
+	for _, n := range c.nodes {
+		eventually(c.t, n.restartSafe)
+	}
+}
+
+func (c *council) restart(r release) {
+	stop(c.t, c.nodes...)
+	c.start(r, r, r)
+}
+
+func (c *council) finishUpgrade() {
+	stop(c.t, c.nodes[2])
+	c.nodes[2].start(c.newer)
+	eventually(c.t, c.nodes[2].restartSafe)
+}
+
+func (c *council) expect(request, body, want string) {
+	c.t.Helper()
+	method, route, _ := strings.Cut(request, " ")
+	eventually(c.t, func() error {
+		url := path.Join("/m/api/meetings", c.meeting, route)
+		status, response, err := c.nodes[0].request(method, signalPort, url, c.pass, []byte(body))
+		if got := fmt.Sprint(status, " ", string(response), err); !strings.Contains(got, want) {
+			return fmt.Errorf("%s gets %s, want %s", request, got, want)
+		}
+		_ = json.Unmarshal(response, &struct{ Pass *string }{&c.pass}) // only the first response has one
+		return nil
+	})
+}
+
+const (
+	quickPoll = `{"id": "p", "kind": "quick", "question": "When?", "choices": ["Now", "Later"]}`
+	nonce     = `"nonce": "a nonce of twenty characters"`
+)
+
+// Groups and polls are refused until the last node is upgraded, and a stored result survives a rollback.
+func TestGroupsAndPollsNeedAllNodesUpgraded(t *testing.T) {
+	c := startCouncil(t, "meet/shard/", "meet/poll/")
+	const groups = `{"groups": [{"name": "A"}]}`
+	c.expect("POST polls", quickPoll, "204 ")
+	c.expect("POST polls/p/open", "{}", "all nodes upgraded")
+	c.expect("POST groups/open", groups, "all nodes upgraded")
+
+	c.finishUpgrade()
+	c.expect("POST groups/open", groups, "204 ")
+	c.expect("POST polls/p/open", "{}", "204 ")
+	c.expect("POST polls/p/ballot", `{"choice": 1, `+nonce+`}`, "204 ")
+	c.expect("POST polls/p/close", "{}", "204 ")
+	c.restart(c.older)
+	c.restart(c.newer)
+	c.expect("GET polls/p", "", `"counts":[0,1]`)
+}
+
+// Polls work beside v1.3.0, but members do not. After a rollback, it counts their vote, which keeps its outcome.
+func TestCouncilsNeedAllNodesUpgraded(t *testing.T) {
+	c := startCouncil(t, "meet/poll/", "meet/council/")
+	const members = `{"list": "Ann\nBob"}`
+	c.expect("POST council/members", members, "all nodes upgraded")
+	c.expect("GET voters", "", `"may_limit":false`)
+	c.expect("POST polls", quickPoll, "204 ")
+	c.expect("POST polls/p/open", `{"audience": "room"}`, "all nodes upgraded")
+	c.expect("POST polls/p/open", `{"audience": "everyone"}`, "204 ")
+	c.expect("POST polls/p/cancel", "{}", "204 ")
+
+	c.finishUpgrade()
+	c.expect("POST council/members", members, `"saved":true`)
+	const inRoom = `{"notes": [{"member": 1, "in_room": true}, {"member": 2, "in_room": true}]}`
+	c.expect("POST council/sitting", inRoom, "204 ")
+	c.expect("POST polls", `{"id": "v", "kind": "roll_call", "question": "Adopt?"}`, "204 ")
+	c.expect("POST polls/v/open", `{"members": true}`, "204 ")
+	c.expect("POST polls/v/record", `{"ballots": [{"number": 1, "choice": 0}], `+nonce+`}`, "200 ")
+	c.restart(c.older)
+	c.expect("GET polls/p", "", `"state":"closed"`)
+	c.expect("POST polls/v/close", "{}", "204 ")
+	c.restart(c.newer)
+	c.expect("GET polls/v", "", `"counts":[1,0,0],"electorate":2,"outcome":"adopted"`)
+	c.expect("GET council", "", `"present":2`)
 }

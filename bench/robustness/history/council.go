@@ -11,7 +11,12 @@ const (
 	SendToGroup = "SendToGroup"
 	// CastBallot is a ballot of the voter Key with the choice Value. ID is its receipt, if it is secret.
 	CastBallot = "CastBallot"
+	// EndVote has the Value Close or Cancel.
+	EndVote = "EndVote"
 )
+
+// The last parts of the routes that end a vote.
+const Close, Cancel = "close", "cancel"
 
 // GroupNumber returns the number of the group that has a room, or "" for any other room.
 func GroupNumber(room string) string {
@@ -29,6 +34,7 @@ func (c *checker) checkCouncil(s Event) {
 			c.violated(Groups, "%s is in %s, but %s would send it to %s", v.Page, v.Room, s.Node, room)
 		}
 	}
+	c.checkEnding(s)
 	voters, receipts := 0, 0
 	for key := range s.Entries {
 		voters += strings.Count(key, "voter/")
@@ -40,6 +46,25 @@ func (c *checker) checkCouncil(s Event) {
 	case state == "closed" && (s.Entries["turnout"] != fmt.Sprint(voters) || receipts != 0 && receipts != voters):
 		c.violated(Ballots, "%s counts %s ballots of %d voters, with %d receipts", s.Node, s.Entries["turnout"], voters,
 			receipts)
+	}
+}
+
+// checkEnding checks that a vote has ended as the chair was told, and is only cancelled if they have asked for that.
+func (c *checker) checkEnding(s Event) {
+	cancelled, asked := s.Entries["cancellation"] != "", false
+	for _, call := range c.events[Call] {
+		if call.Name != EndVote {
+			continue
+		}
+		asked = asked || call.Value == Cancel
+		if call.Error == "" && cancelled != (call.Value == Cancel) {
+			c.violated(Ballots, "a request to %s the vote succeeded at %d, but %s has the cancellation %q", call.Value,
+				call.At, s.Node, s.Entries["cancellation"])
+		}
+	}
+	if cancelled && (!asked || s.Entries["turnout"] != "0") {
+		c.violated(Ballots, "%s has cancelled the vote (%s), and counts %s ballots", s.Node, s.Entries["cancellation"],
+			s.Entries["turnout"])
 	}
 }
 
@@ -56,7 +81,7 @@ func (c *checker) checkBallot(call, s Event) {
 	if counted == "secret" {
 		counted = s.Entries["receipt/"+call.ID]
 	}
-	if c.checked(Ballots); counted != call.Value {
+	if c.checked(Ballots); counted != call.Value && s.Entries["cancellation"] == "" {
 		c.violated(Ballots, "%s counts %q for the ballot %s of %s at %d", s.Node, counted, call.Value, call.Key,
 			call.At)
 	}
