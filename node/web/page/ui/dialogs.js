@@ -2,7 +2,7 @@
 // Modal dialogs. They are mounted on their own, so that they need no place in the state of the screen behind them.
 import { t } from "../i18n.js";
 import { h } from "./elements.js";
-import { mount } from "./render.js";
+import { focus, mount } from "./render.js";
 import { box, button } from "./widgets.js";
 
 /** @import { Child, Props } from "./elements.js" */
@@ -22,7 +22,7 @@ import { box, button } from "./widgets.js";
  * @returns {Dialog}
  */
 export function openDialog(title, view, props, escape) {
-  const closed = new AbortController();
+  const closed = new AbortController(), opener = document.activeElement?.id ?? "";
   /** @type {HTMLDialogElement | undefined} */
   let element;
   const dialog = { close: () => element?.close(), signal: closed.signal };
@@ -31,7 +31,12 @@ export function openDialog(title, view, props, escape) {
     element = created;
     created.showModal();
   }
-  const own = { class: "sheet", "aria-label": title, connect, onclose: () => closed.abort() };
+  function onclose() {
+    closed.abort();
+    // The browser only returns the focus to the element that had it, which a resize can have moved to the More menu.
+    if (document.activeElement === document.body) focus(opener, "more");
+  }
+  const own = { class: "sheet", "aria-label": title, connect, onclose };
   const options = { signal: closed.signal, escape };
   mount(document.body, () => h("dialog", { ...own, ...props }, h("h2", {}, title), view(dialog)), options);
   return dialog;
