@@ -343,7 +343,7 @@ func (b *builder) buildFrontend(
 	n.api = api.New(api.Config{
 		Verify: d.Verify, Services: b.methods, Node: d.Config, Faults: d.Faults, Log: d.Log,
 		Called: auditLog.Called, Refused: auditLog.CallRefused,
-		Fields: fields, CheckAutoEgress: egress.CheckAuto,
+		Fields: fields, CheckAutoEgress: egress.CheckAuto, CheckRoom: meet.CheckRoomCall,
 	})
 	b.api = n.api
 	if n.clients, err = listenClients(d, n.api, b.https); err != nil {

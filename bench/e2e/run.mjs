@@ -79,6 +79,7 @@ import whip from "./cases/whip.mjs";
 import words from "./cases/words.mjs";
 import council from "./council/act.mjs";
 import groupMove from "./council/gaps.mjs";
+import encryption from "./encryption/acts.mjs";
 import effects from "./firstweek/effects.mjs";
 import invitation from "./firstweek/invitation.mjs";
 import jury from "./firstweek/jury.mjs";
@@ -151,6 +152,7 @@ const after = [
   ...organisation,
   ...council,
   groupMove,
+  ...encryption,
   { name: "alerts", cases: alerts },
   { name: "sdk", cases: sdk },
 ];

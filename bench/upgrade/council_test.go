@@ -129,3 +129,21 @@ func TestCouncilsNeedAllNodesUpgraded(t *testing.T) {
 	c.expect("GET polls/v", "", `"counts":[1,0,0],"electorate":2,"outcome":"adopted"`)
 	c.expect("GET council", "", `"present":2`)
 }
+
+// An encrypted meeting is refused until the last node is upgraded. After a rollback, nobody can open it in the clear.
+func TestEncryptionNeedsAllNodesUpgraded(t *testing.T) {
+	c, m := startCouncil(t, "meet/shard/", "KnowsEncryption"), new(adminpb.Meeting)
+	err := c.nodes[0].admin(m, "meeting", "create", "--encrypted")
+	if !strings.Contains(fmt.Sprint(err), "all nodes upgraded") {
+		t.Fatalf("beside an older node, creating it gives %v", err)
+	}
+	c.finishUpgrade()
+	must(t, c.nodes[0].admin(m, "meeting", "create", "--encrypted"))
+	c.meeting, c.pass = m.Id, ""
+	open := fmt.Sprintf(`{"link": %q}`, path.Base(m.GuestLink))
+	c.expect("POST open", open, `"encrypted":true`)
+	c.restart(c.older)
+	c.expect("POST open", open, "404 ")
+	c.restart(c.newer)
+	c.expect("POST open", open, `"encrypted":true`)
+}

@@ -18,7 +18,7 @@ func addCommands(root *cobra.Command) {
 		{"Development:", []*cobra.Command{devCommand(), tokenCommand()}},
 		{"Inspect and control a cluster:", []*cobra.Command{statusCommand(), roomCommand(), meetingCommand(), userCommand(), sessionsCommand(), placeCommand(), nodeCommand()}},
 		{"Set up and secure nodes:", []*cobra.Command{
-			serveCommand(), configCommand(), doctorCommand(), speechCommand(), minutesCommand(),
+			serveCommand(), pageServerCommand(), configCommand(), doctorCommand(), speechCommand(), minutesCommand(),
 			certCommand(), keysCommand(), clusterCommand(), auditCommand(),
 		}},
 		{"Performance:", []*cobra.Command{benchCommand()}},

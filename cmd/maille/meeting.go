@@ -37,14 +37,23 @@ func meetingCommand() *cobra.Command {
 
 func meetingCreateCommand() *cobra.Command {
 	var access string
+	var encrypted bool
 	cmd := adminCommand(&cobra.Command{
 		Use:     "create [TITLE]",
 		Short:   "Create a meeting, and print its host link and guest link",
 		Long:    "Create a meeting, and print its host link and guest link. The node must run the meeting service.",
 		Example: "  maille meeting create \"Town council\"\n  maille meeting create --access link",
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.Meeting, error) {
-		return c.CreateMeeting(ctx, &adminpb.CreateMeetingRequest{Title: strings.Join(args, " "), Access: access})
+		q := &adminpb.CreateMeetingRequest{Title: strings.Join(args, " "), Access: access, Encrypted: encrypted}
+		m, err := c.CreateMeeting(ctx, q)
+		if err == nil && encrypted && !m.Encrypted {
+			return nil, fmt.Errorf("the node is too old for --encrypted, and has created an ordinary meeting; "+
+				"upgrade all nodes, and run:  maille meeting delete %s", m.Id)
+		}
+		return m, err
 	}, printMeeting)
+	cmd.Flags().BoolVar(&encrypted, "encrypted", false,
+		"encrypt it end to end, which excludes recording, subtitles, phones, SDK clients, webinars and chat history")
 	cmd.Flags().StringVar(&access, "access", "waiting_room", "who can enter: waiting_room (a host admits each guest), colleagues (others wait), link (anyone with the link) or signed_in")
 	return cmd
 }

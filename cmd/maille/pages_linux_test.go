@@ -24,7 +24,10 @@ var block = regexp.MustCompile("(?ms)^```(sh|yaml)\n(.*?)^```")
 
 // skippedCommands matches commands that run until stopped, take a long time, or need files, machines or a sign-in
 // provider that the test does not have, and those that would change a node installed on this machine.
-var skippedCommands = regexp.MustCompile(`/etc/maille|^maille (dev|speech|minutes|config (import|check) livekit|audit verify|node token|meeting (setup|test-sign-in)|user (show|sign-out|export|transfer|erase)|keys (add --replaces|withdraw|rotate certificates)|bench (run|capacity|versus|agent|compare))\b`)
+var skippedCommands = regexp.MustCompile(`/etc/maille|^maille (dev|page-server|speech|minutes|` +
+	`config (import|check) livekit|audit verify|node token|meeting (setup|test-sign-in)|` +
+	`user (show|sign-out|export|transfer|erase)|keys (add --replaces|withdraw|rotate certificates)|` +
+	`bench (run|capacity|versus|agent|compare))\b`)
 
 // pages returns the language and text of the code blocks in each manual page.
 func pages(t *testing.T) map[string][][]string {

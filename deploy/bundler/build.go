@@ -40,6 +40,7 @@ func entryPoints() (map[string]entryPoint, error) {
 		"probe.js":     {path: "bench/load/page/probe.js"},
 		"floating.css": {path: "node/web/page/floating.css"},
 		"icon.svg":     {path: "node/web/page/icon.svg"},
+		"cipher.js":    {path: "node/web/page/client/encryption/worker.js"},
 		"clock.js":     {path: "node/web/page/media/effects/clock.js", classic: true},
 		"loader.js":    {path: "node/web/page/browser/loader.js", classic: true},
 		"support.js":   {path: "node/web/page/browser/support.js", classic: true, es5: true},

@@ -34,6 +34,8 @@ var effectLicences = map[string]struct {
 	"@litertjs/core":                 {[]string{"Apache-2.0"}, []string{"LICENSE"}},
 	"@litertjs/wasm-utils":           {[]string{"Apache-2.0"}, []string{"LICENSE"}},
 	"@mediapipe/selfie_segmentation": {[]string{"Apache-2.0"}, []string{"LICENSE"}},
+	"@noble/post-quantum":            {ids: []string{"MIT"}},
+	"@noble/hashes":                  {ids: []string{"MIT"}},
 	// rnnoise-wasm, RNNoise and its own
 	"@sapphi-red/web-noise-suppressor": {[]string{"Apache-2.0", "BSD-3-Clause", "MIT"}, []string{"deploy/release/RNNoise-LICENSE"}},
 }
@@ -116,7 +118,9 @@ func unpack(l effects.Library, tarball []byte) (served, texts []file, err error)
 func pack(w io.Writer, r io.Reader, imports map[string]string) error {
 	data, err := io.ReadAll(r)
 	for name, served := range imports {
-		data = bytes.ReplaceAll(data, []byte(`from "`+name+`"`), []byte(`from "./`+served+`"`))
+		for _, quote := range []string{`"`, `'`} {
+			data = bytes.ReplaceAll(data, []byte("from "+quote+name+quote), []byte(`from "./`+served+`"`))
+		}
 	}
 	packed := gzip.NewWriter(w)
 	_, _ = packed.Write(data) // Close returns its error

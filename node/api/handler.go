@@ -62,6 +62,8 @@ type Config struct {
 	Fields *Fields
 	// CheckAutoEgress validates the automatic recordings of a room or dispatch rule. It may be nil.
 	CheckAutoEgress func(*livekit.RoomEgress) error
+	// CheckRoom may refuse a call from the network because of a room that it names. It may be nil.
+	CheckRoom func(method, room string) error
 }
 
 // Handler serves the API under Prefix.
@@ -228,6 +230,11 @@ func (x *exchange) execute(ctx context.Context, claims *auth.Claims, body []byte
 	}
 	if err := checkScope(x.cfg.Node.Current().Scopes, claims.Key, x.report.Method, request); err != nil {
 		return nil, err
+	}
+	if check := x.cfg.CheckRoom; check != nil {
+		if err := eachRoom(request, func(room string) error { return check(x.report.Method, room) }); err != nil {
+			return nil, err
+		}
 	}
 	if x.contentType != jsonType {
 		body = nil

@@ -66,7 +66,12 @@ func checkScope(scopes config.Scopes, key, method string, request proto.Message)
 			}
 		}
 	}
-	return protorange.Range(m, func(p protopath.Values) error {
+	return eachRoom(request, check)
+}
+
+// eachRoom calls check for the rooms that a request names, at any depth, until it fails.
+func eachRoom(request proto.Message, check func(room string) error) error {
+	return protorange.Range(request.ProtoReflect(), func(p protopath.Values) error {
 		if last := p.Index(-1); namesRoom(last.Step.FieldDescriptor()) {
 			return check(last.Value.String())
 		}

@@ -31,7 +31,7 @@ var (
 
 // The fields that requests take, in lower case.
 var (
-	meetingFields  = append([]string{"title", "access", "organisers", "schedule"}, presetFields...)
+	meetingFields  = append([]string{"title", "access", "organisers", "schedule", "encrypted"}, presetFields...)
 	scheduleFields = []string{"start", "zone", "minutes", "repeat", "until"}
 )
 
@@ -118,7 +118,7 @@ func (s *Service) applicationView(m *meetpb.Meeting) map[string]any {
 	return map[string]any{
 		"id": v.ID, "url": s.api.Deps.Config.MeetingsURL() + v.Path, "title": v.Title, "access": v.Access,
 		"dial_in": v.DialIn, "created": v.Created, "expires": v.Expires, "schedule": v.Schedule,
-		"owner": s.users.Get(m.Owner).GetEmail(), "organisers": organisers,
+		"owner": s.users.Get(m.Owner).GetEmail(), "organisers": organisers, "encrypted": v.Encrypted,
 		"webinar": v.Webinar, "screen_share": v.ScreenShare, "chat_history": v.ChatHistory, "chat": v.Chat,
 	}
 }
@@ -178,7 +178,10 @@ func (s *Service) listForUser(c *webapi.Call, scope *config.Scope) (any, error) 
 }
 
 func (s *Service) createForUser(c *webapi.Call, scope *config.Scope) (any, error) {
-	var q struct{ Owner, Title, Access string }
+	var q struct {
+		creation
+		Owner string
+	}
 	change, err := s.requestedChange(c, scope)
 	if err = cmp.Or(err, c.Decode(&q)); err != nil {
 		return nil, err
@@ -194,7 +197,7 @@ func (s *Service) createForUser(c *webapi.Call, scope *config.Scope) (any, error
 		return nil, err
 	}
 	change(m)
-	if _, err := s.create(c.Ctx, m, q.Title, q.Access); err != nil {
+	if _, err := s.create(c.Ctx, m, q.creation); err != nil {
 		return nil, err
 	}
 	c.Concerns(m)

@@ -45,14 +45,27 @@ func hostPath(m *meetpb.Meeting) string { return guestPath(m) + "#host=" + direc
 
 func (s *Service) expiry() time.Time { return time.Now().Add(time.Duration(s.cfg.ExpiryDays) * day) }
 
-// create completes and stores a meeting of which only the hosts and the date are known.
-func (s *Service) create(ctx context.Context, m *meetpb.Meeting, title, access string) (_ *meetpb.Meeting, err error) {
+// creation has the fields that every request to create a meeting takes.
+type creation struct {
+	Title, Access string
+	Encrypted     bool
+}
+
+// create completes and stores a meeting of which only the hosts, the presets and the date are known.
+func (s *Service) create(ctx context.Context, m *meetpb.Meeting, q creation) (_ *meetpb.Meeting, err error) {
+	m.Id = directory.NewID(m.Owner, q.Encrypted)
 	m.CreatedS, m.ExpiresS = time.Now().Unix(), max(m.ExpiresS, s.expiry().Add(expirySlack).Unix())
-	if m.Title, err = webapi.CleanText("title", title, webapi.TitleLimit); err != nil {
+	if m.Title, err = webapi.CleanText("title", q.Title, webapi.TitleLimit); err != nil {
 		return nil, err
 	}
-	if m.Access, err = s.parseAccess(cmp.Or(access, directory.AccessName(meetpb.Access_WAITING_ROOM))); err != nil {
+	if m.Access, err = s.parseAccess(cmp.Or(q.Access, directory.AccessName(meetpb.Access_WAITING_ROOM))); err != nil {
 		return nil, err
+	}
+	if q.Encrypted {
+		err := cmp.Or(checkEncryptable(m.Webinar, m.ChatHistory), s.api.RequireUpgrade(ctx, webapi.Encryption))
+		if err != nil {
+			return nil, err
+		}
 	}
 	if err := s.api.Directory.Create(ctx, m, int(s.cfg.PerUser)); err != nil {
 		return nil, err

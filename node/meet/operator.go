@@ -17,7 +17,7 @@ func (s *Service) Create(ctx context.Context, q *adminpb.CreateMeetingRequest) (
 	if !s.cfg.On() {
 		return nil, status.Error(codes.FailedPrecondition, "the meeting service is off on this node; set meetings.enabled to true and restart the node")
 	}
-	m, err := s.create(ctx, new(meetpb.Meeting), q.Title, q.Access)
+	m, err := s.create(ctx, new(meetpb.Meeting), creation{q.Title, q.Access, q.Encrypted})
 	if err != nil {
 		return nil, forOperator(err)
 	}

@@ -82,7 +82,7 @@ func (s *Service) createOwn(c *webapi.Call) (any, error) {
 	if !s.mayCreate(c) {
 		return nil, webapi.ErrForbidden
 	}
-	var q struct{ Title, Access string }
+	var q creation
 	if err := cmp.Or(c.Decode(&q), s.api.Limits.Write(&meetpb.Meeting{Owner: owner})); err != nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func (s *Service) createOwn(c *webapi.Call) (any, error) {
 	if err := withPresets(c, m); err != nil {
 		return nil, err
 	}
-	if _, err := s.create(c.Ctx, m, q.Title, q.Access); err != nil {
+	if _, err := s.create(c.Ctx, m, q); err != nil {
 		return nil, err
 	}
 	c.Concerns(m)
@@ -113,9 +113,16 @@ func (s *Service) updateOwn(c *webapi.Call) (any, error) {
 
 // update applies the fields that a request contains, and one more change.
 func (s *Service) update(c *webapi.Call, more func(*meetpb.Meeting)) (_ *meetpb.Meeting, err error) {
-	var q struct{ Title, Access *string }
+	var q struct {
+		Title, Access *string
+		Encrypted     *bool
+	}
 	if err := cmp.Or(c.Decode(&q), s.api.Limits.Write(c.Meeting)); err != nil {
 		return nil, err
+	}
+	encrypted := directory.Encrypted(c.Meeting.Id)
+	if q.Encrypted != nil && *q.Encrypted != encrypted {
+		return nil, webapi.Invalid("encrypted is part of the meeting's link and cannot change; create another meeting")
 	}
 	title, access := "", c.Meeting.Access
 	if q.Title != nil {
@@ -129,6 +136,9 @@ func (s *Service) update(c *webapi.Call, more func(*meetpb.Meeting)) (_ *meetpb.
 		}
 	}
 	presets, err := requestedPresets(c)
+	if err == nil && encrypted {
+		err = checkEncryptable(presets[decisions.AboutWebinar], presets[decisions.AboutChat])
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -9,17 +9,18 @@ import (
 	"strings"
 	"time"
 
-	"maille/node/web"
 	"maille/node/web/assets"
 )
+
+// Bundle names the script and the style sheet of the service's page.
+const Bundle = "service"
 
 //go:embed page/guide/*.webp
 var screenshots embed.FS
 
-// servePages serves the same page for every link, so that only the JSON API has to check links. The page repairs a link that a
-// mail client has changed.
-func (s *Service) servePages() {
-	page := web.Page(s.opts.Regions, "service")
+// ServePages registers the service's page, which is a result of package web, and its images. It serves the same page
+// for every link, so that only the JSON API has to check links. The page repairs a link that a mail client has changed.
+func ServePages(mux *http.ServeMux, page http.Handler) {
 	unlisted := func(w http.ResponseWriter, r *http.Request) {
 		if r.PathValue("id") == "api" {
 			http.NotFound(w, r)
@@ -28,12 +29,12 @@ func (s *Service) servePages() {
 		w.Header().Set("X-Robots-Tag", "noindex")
 		page.ServeHTTP(w, r)
 	}
-	s.api.Deps.HTTP.Handle("GET "+HomePath+"{$}", page)
-	s.api.Deps.HTTP.Handle("GET "+HomePath+"guide", page)
+	mux.Handle("GET "+HomePath+"{$}", page)
+	mux.Handle("GET "+HomePath+"guide", page)
 	for _, home := range []string{HomePath, strings.ToUpper(HomePath)} {
-		s.api.Deps.HTTP.HandleFunc("GET "+home+"{id}/{link...}", unlisted)
+		mux.HandleFunc("GET "+home+"{id}/{link...}", unlisted)
 	}
-	s.api.Deps.HTTP.HandleFunc("GET "+HomePath+"assets/{name...}", serveAsset)
+	mux.HandleFunc("GET "+HomePath+"assets/{name...}", serveAsset)
 }
 
 // serveAsset serves a screenshot of the guide, or a file of v1.3.0. The URL of a screenshot has no hash, so that a node

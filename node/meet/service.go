@@ -133,7 +133,7 @@ func newRouter(d feature.Deps, catchUp func() bool, audit func(api.Call)) *webap
 
 func (s *Service) serve() {
 	s.api.Deps.HTTP.HandleFunc("OPTIONS "+webapi.MeetingsPath+"/", webapi.AllowBearer)
-	s.servePages()
+	ServePages(s.api.Deps.HTTP, web.Page(s.opts.Regions, Bundle))
 	s.serveOwners()
 	s.serveApplications()
 	s.admission.Serve()

@@ -27,6 +27,7 @@ type meetingView struct {
 	Pass       string           `json:"pass,omitempty"`
 	Schedule   *meetpb.Schedule `json:"schedule,omitempty"`
 	Attendance bool             `json:"attendance"`
+	Encrypted  bool             `json:"encrypted"`
 	presetsView
 	// Colleague, Listens, Held, User and Owner describe the caller. Only hosts get the last two fields.
 	Colleague bool       `json:"colleague"`
@@ -47,7 +48,8 @@ func (s *Service) view(m *meetpb.Meeting, role rights.Role) *meetingView {
 	v := &meetingView{
 		ID: m.Id, Title: m.Title, Access: directory.AccessName(m.Access), Path: guestPath(m), Role: role,
 		Created: time.Unix(m.CreatedS, 0).UTC(), Expires: time.Unix(s.api.Directory.Expiry(m), 0).UTC(),
-		Schedule: m.Schedule, Attendance: m.Attendance, presetsView: presetsOf(s.api.Decisions.Controls(m)),
+		Schedule: m.Schedule, Attendance: m.Attendance, Encrypted: directory.Encrypted(m.Id),
+		presetsView: presetsOf(s.api.Decisions.Controls(m)),
 	}
 	if s.admission.TakesCalls(m) {
 		v.DialIn = &dialInView{s.cfg.DialInNumber, directory.PIN(m)}

@@ -11,6 +11,9 @@ import (
 func (p *page) policy(r *http.Request) string {
 	connect := append([]string{"'self'"}, sockets(r.Host)...)
 	media := []string{"'self'", "blob:"}
+	if p.anyNode {
+		connect, media = append(connect, "http:", "https:", "ws:", "wss:"), append(media, "http:", "https:")
+	}
 	for _, region := range p.regions() {
 		u, err := url.Parse(region.URL)
 		if err != nil || u.Host == "" || !plainHost(u.Host) {

@@ -80,6 +80,8 @@ const maxName = 256
 type page struct {
 	opts  Options
 	index assets.Page
+	// anyNode lets the page connect to any address, because its server does not know the nodes.
+	anyNode bool
 }
 
 // Handler serves GET and HEAD for / and /r/{room} (the page), /assets/, /regions.json, /links.json and
@@ -95,9 +97,7 @@ func Handler(opts Options) http.Handler {
 	// whether its node is available again.
 	mux.Handle("/{$}", signal.AllowOrigin(http.HandlerFunc(p.home)))
 	mux.HandleFunc("GET /r/{room}", p.serveIndex)
-	mux.Handle("GET "+assetsPath+"bundles/{name}", assets.Handler(opts.Peers))
-	mux.Handle("GET "+assetsPath+"{name...}", assets.Unbundled("node/web/page"))
-	mux.HandleFunc("GET "+assetsPath+"libraries/{name}", serveLibrary)
+	ServeAssets(mux, opts.Peers)
 	mux.HandleFunc("GET /regions.json", p.serveRegions)
 	mux.HandleFunc("GET /links.json", p.serveLinks)
 	mux.HandleFunc("GET /unresponsive.json", p.serveUnresponsive)
@@ -111,10 +111,23 @@ func Handler(opts Options) http.Handler {
 	return mux
 }
 
+// ServeAssets registers the routes of the page's files. peers may be nil.
+func ServeAssets(mux *http.ServeMux, peers *assets.Peers) {
+	mux.Handle("GET "+assetsPath+"bundles/{name}", assets.Handler(peers))
+	mux.Handle("GET "+assetsPath+"{name...}", assets.Unbundled("node/web/page"))
+	mux.HandleFunc("GET "+assetsPath+"libraries/{name}", serveLibrary)
+}
+
 // Page serves the page with another script and style sheet, which are the bundles of that name. A feature uses it to
 // build on the pre-join and call screens; see page/page.js. Handler must be served on the same origin.
 func Page(regions func() []Region, bundle string) http.Handler {
 	p := &page{opts: Options{Regions: regions}, index: newIndex(rootTag(Options{}), bundle)}
+	return http.HandlerFunc(p.serveIndex)
+}
+
+// DetachedPage is like Page, for a server that is not a node.
+func DetachedPage(bundle string) http.Handler {
+	p := &page{index: newIndex(rootTag(Options{}), bundle), anyNode: true}
 	return http.HandlerFunc(p.serveIndex)
 }
 

@@ -34,6 +34,7 @@ type Meeting struct {
 	ExpiresMs  int64                  `protobuf:"varint,7,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
 	OwnerName  string                 `protobuf:"bytes,12,opt,name=owner_name,json=ownerName,proto3" json:"owner_name,omitempty"`
 	Organisers []string               `protobuf:"bytes,13,rep,name=organisers,proto3" json:"organisers,omitempty"` // user IDs
+	Encrypted  bool                   `protobuf:"varint,14,opt,name=encrypted,proto3" json:"encrypted,omitempty"`  // end to end
 	// Lists omit the fields below. Only a meeting without an owner has a host link.
 	GuestLink     string `protobuf:"bytes,8,opt,name=guest_link,json=guestLink,proto3" json:"guest_link,omitempty"`
 	HostLink      string `protobuf:"bytes,9,opt,name=host_link,json=hostLink,proto3" json:"host_link,omitempty"`
@@ -136,6 +137,13 @@ func (x *Meeting) GetOrganisers() []string {
 	return nil
 }
 
+func (x *Meeting) GetEncrypted() bool {
+	if x != nil {
+		return x.Encrypted
+	}
+	return false
+}
+
 func (x *Meeting) GetGuestLink() string {
 	if x != nil {
 		return x.GuestLink
@@ -168,6 +176,7 @@ type CreateMeetingRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Title         string                 `protobuf:"bytes,1,opt,name=title,proto3" json:"title,omitempty"`
 	Access        string                 `protobuf:"bytes,2,opt,name=access,proto3" json:"access,omitempty"`
+	Encrypted     bool                   `protobuf:"varint,3,opt,name=encrypted,proto3" json:"encrypted,omitempty"` // end to end; a node of v1.3.0 ignores it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -214,6 +223,13 @@ func (x *CreateMeetingRequest) GetAccess() string {
 		return x.Access
 	}
 	return ""
+}
+
+func (x *CreateMeetingRequest) GetEncrypted() bool {
+	if x != nil {
+		return x.Encrypted
+	}
+	return false
 }
 
 type MeetingRequest struct {
@@ -368,7 +384,7 @@ var File_admin_meetings_proto protoreflect.FileDescriptor
 
 const file_admin_meetings_proto_rawDesc = "" +
 	"\n" +
-	"\x14admin/meetings.proto\x12\fmaille.admin\"\xe2\x02\n" +
+	"\x14admin/meetings.proto\x12\fmaille.admin\"\x80\x03\n" +
 	"\aMeeting\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x16\n" +
@@ -383,16 +399,18 @@ const file_admin_meetings_proto_rawDesc = "" +
 	"owner_name\x18\f \x01(\tR\townerName\x12\x1e\n" +
 	"\n" +
 	"organisers\x18\r \x03(\tR\n" +
-	"organisers\x12\x1d\n" +
+	"organisers\x12\x1c\n" +
+	"\tencrypted\x18\x0e \x01(\bR\tencrypted\x12\x1d\n" +
 	"\n" +
 	"guest_link\x18\b \x01(\tR\tguestLink\x12\x1b\n" +
 	"\thost_link\x18\t \x01(\tR\bhostLink\x12$\n" +
 	"\x0edial_in_number\x18\n" +
 	" \x01(\tR\fdialInNumber\x12\x10\n" +
-	"\x03pin\x18\v \x01(\tR\x03pin\"D\n" +
+	"\x03pin\x18\v \x01(\tR\x03pin\"b\n" +
 	"\x14CreateMeetingRequest\x12\x14\n" +
 	"\x05title\x18\x01 \x01(\tR\x05title\x12\x16\n" +
-	"\x06access\x18\x02 \x01(\tR\x06access\" \n" +
+	"\x06access\x18\x02 \x01(\tR\x06access\x12\x1c\n" +
+	"\tencrypted\x18\x03 \x01(\bR\tencrypted\" \n" +
 	"\x0eMeetingRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"?\n" +
 	"\x13ListMeetingsRequest\x12\x12\n" +

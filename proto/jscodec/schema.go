@@ -20,6 +20,8 @@ var roots = []struct {
 	{new(livekit.SignalRequest), "Request"},
 	{new(livekit.SignalResponse), "Response"},
 	{new(livekit.DataPacket), "Data"},
+	{new(livekit.KeyEnvelope), "KeyEnvelope"},
+	{new(livekit.KeyMessage), "KeyMessage"},
 }
 
 // used lists the other messages that the page reads or writes. Every visitor downloads the tables, so a field with any
@@ -33,11 +35,12 @@ var used = strings.Fields(`
 	SpeakersChanged StreamStateInfo StreamStateUpdate SubscribedCodec SubscribedQuality SubscribedQualityUpdate
 	SyncState TimedVersion TrackInfo TrackPublishedResponse TrackUnpublishedResponse Transcription TranscriptionSegment
 	TrickleRequest UndecodableVideo UpdateParticipantMetadata UpdateSubscription UpdateTrackSettings UserPacket
-	VideoLayer`)
+	VideoLayer KeyAdmission KeyEpoch KeyHello KeyMember KeyStamp KeyWelcome SealedChat`)
 
 // enums are those that the page uses, by their names there.
 var enums = map[string]protoreflect.Enum{
 	"Action":           livekit.LeaveRequest_Action(0),
+	"Encryption":       livekit.Encryption_Type(0),
 	"Kind":             livekit.ParticipantInfo_Kind(0),
 	"LayerMode":        livekit.VideoLayer_Mode(0),
 	"LinkQuality":      livekit.ConnectionQuality(0),

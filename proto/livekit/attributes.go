@@ -14,3 +14,9 @@ func InAudience(p *ParticipantInfo) bool { return p.GetAttributes()[WebinarAttri
 func Interprets(p *ParticipantInfo) bool {
 	return p.GetAttributes()[InterpreterAttribute] == "true" && !p.GetPermission().GetCanUpdateMetadata()
 }
+
+// Encrypts reports whether a participant is the page of an end-to-end encrypted meeting. Unlike LiveKit's SDKs, it
+// leaves RED's headers in the clear, and finds a frame's key from the frame alone.
+func Encrypts(p *ParticipantInfo) bool {
+	return p.GetAttributes()[EncryptedAttribute] == "true" && !p.GetPermission().GetCanUpdateMetadata()
+}

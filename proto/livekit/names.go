@@ -39,10 +39,20 @@ const (
 	AttendanceAttribute = "maille.attendance"
 	// AffiliationAttribute is "colleague" or "external" for a signed-in user.
 	AffiliationAttribute = "maille.affiliation"
+	// EncryptedAttribute is "true" for each participant of an end-to-end encrypted meeting.
+	EncryptedAttribute = "maille.encrypted"
 )
 
 // ChatTopic is the topic of the text streams that carry chat messages, as in LiveKit's applications.
 const ChatTopic = "lk.chat"
+
+// Topics of the packets between the pages of an end-to-end encrypted meeting (see keys.proto).
+const (
+	// KeysTopic carries the key agreement, also of participants who may not write.
+	KeysTopic = "maille.keys"
+	// SealedChatTopic carries chat messages, each as one SFrame.
+	SealedChatTopic = "maille.sealed_chat"
+)
 
 // Topics of the JSON messages that nodes send. These have no sender.
 const (

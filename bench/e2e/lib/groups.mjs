@@ -16,6 +16,7 @@ export const groups = {
   page: ["page-"],
   organisation: ["organisation-"],
   council: ["council-"],
+  encryption: ["encryption-"],
   recording: ["record", "hls"],
   ingress: ["whip", "interop", "ingress"],
   phones: ["phones", "kamailio"],

@@ -24,6 +24,7 @@ const ADMIN_PORT = 6789;
  * @property {"1pc" | "2pc" | "page"} client livekit-client with one or two peer connections, or the built-in page
  * @property {string} region of the node that is to serve its media
  * @property {string} [link] path of a meeting link, by which the page enters
+ * @property {string} [origin] that serves the page, if not the node
  * @property {object} [context] options of its Playwright browser context
  * @property {object} [instance] a browser from launch, instead of the usual one
  * @property {string} [entry] region of the node that it connects to, if that is another
@@ -88,11 +89,12 @@ export class Deployment {
    */
   async enter({
     name, browser, client, region, entry = region, signalling, fallsBack, connect, room, claims, prepare, beforeJoin,
-    link, context, instance,
+    link, context, instance, origin,
   }) {
     const node = this.served.nodes[entry];
     const credential = token(this.ctx.room, name, claims, this.served.key);
-    const url = client === "page" ? node.page + (link ?? `/#${new URLSearchParams({ room: this.ctx.room, name, region })}`) : this.testPage;
+    const pagePath = link ?? `/#${new URLSearchParams({ room: this.ctx.room, name, region })}`;
+    const url = client === "page" ? (origin ?? node.page) + pagePath : this.testPage;
     // Firefox renders only its foreground tab, so each of its participants gets a process.
     instance ??= await (browser === "firefox" ? this.launch(browser, name) : this.chromium());
     const view = await open(instance, name, url, this.out, context);
@@ -109,12 +111,17 @@ export class Deployment {
   /**
    * Creates a meeting on nodes that run the meeting service.
    * @param {"link" | "waiting_room"} [access]
+   * @param {string[]} flags more of maille meeting create
    * @returns {Promise<{room: string, guest: string, host: string}>} its room, and the paths of its links
    */
-  async createMeeting(access = "link") {
+  async createMeeting(access = "link", ...flags) {
     const admin = new URL(this.served.nodes[this.regions[0]].admin).host;
     let printed;
-    await until("a meeting is created", 5, async () => Boolean(printed = await cli(this.ctx.binary, "meeting", "create", "Budget", "--access", access, "--admin", admin)));
+    await until("a meeting is created", 5, async () => {
+      const options = ["--access", access, ...flags, "--admin", admin];
+      printed = await cli(this.ctx.binary, "meeting", "create", "Budget", ...options);
+      return Boolean(printed);
+    });
     const [host, guest, id] = printed.match(/(\/m\/([^/]+)\/\S+)#host=\S+/);
     return { room: `meeting-${id}`, guest, host };
   }

@@ -33,10 +33,15 @@ func (s *Service) meetingOf(id string, seat credentials.Seat) (*meetpb.Meeting, 
 }
 
 // CheckJoin refuses a token of the meeting service whose holder may no longer enter. Otherwise it replaces the role and
-// permissions in j with the current ones. It ignores all other tokens.
+// permissions in j with the current ones. It ignores all other tokens, except in an encrypted meeting.
 func (s *Service) CheckJoin(j *signal.Join) error {
 	id, isMeeting := directory.MeetingID(j.Room)
 	seat, seated := credentials.SeatOf(j.Claims.Attributes)
+	if isMeeting && directory.Encrypted(id) {
+		if err := checkEncryptingClient(j, seated); err != nil {
+			return err
+		}
+	}
 	if !isMeeting || !seated {
 		return nil
 	}

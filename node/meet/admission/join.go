@@ -43,7 +43,7 @@ type joinResponse struct {
 
 // join returns a token, or says why the caller must wait and ask again.
 func (s *Service) join(c *webapi.Call) (any, error) {
-	if err := introduce(c, s.api.Now()); err != nil {
+	if err := cmp.Or(requireEncryption(c), introduce(c, s.api.Now())); err != nil {
 		return nil, err
 	}
 	p, queue, now := &c.Pass, s.queue(c.Controls), s.api.Now()
@@ -135,6 +135,12 @@ func (s *Service) enter(c *webapi.Call) (any, error) {
 	}
 	if m.Attendance {
 		claims.Attributes[livekit.AttendanceAttribute] = "true"
+	}
+	if directory.Encrypted(m.Id) {
+		if err := s.requirePlace(c, claims.Identity); err != nil {
+			return nil, err
+		}
+		claims.Attributes[livekit.EncryptedAttribute] = "true"
 	}
 	credentials.Grant(claims, c.Controls, c.Standing)
 	limitRegions(claims, c.Controls)

@@ -14,9 +14,11 @@ import (
 // mutedEntryAbove is the number of participants above which a caller enters muted, like the page.
 const mutedEntryAbove = 30
 
-// TakesCalls is false for a meeting of signed-in users, because a PIN proves nothing about the caller.
+// TakesCalls is false for a meeting of signed-in users, because a PIN proves nothing about the caller, and for an
+// encrypted one.
 func (s *Service) TakesCalls(m *meetpb.Meeting) bool {
-	return s.api.Deps.Config.Meetings.DialInNumber != "" && m.Access != meetpb.Access_SIGNED_IN
+	return s.api.Deps.Config.Meetings.DialInNumber != "" && m.Access != meetpb.Access_SIGNED_IN &&
+		!directory.Encrypted(m.Id)
 }
 
 // DialIn implements sip.Meetings.

@@ -166,9 +166,9 @@ func (d *Directory) All() iter.Seq[*meetpb.Meeting] {
 	}
 }
 
-// Create gives m an ID, a secret and a PIN, and stores it, unless its owner has perOwner meetings already.
+// Create gives m a secret and a PIN, and stores it, unless its owner has perOwner meetings already. Its ID is from
+// NewID.
 func (d *Directory) Create(ctx context.Context, m *meetpb.Meeting, perOwner int) error {
-	m.Id = newID(m.Owner)
 	return d.write(ctx, ShardOf(m.Id), func(shard *meetpb.Shard) error {
 		if m.Owner != "" && d.CountOwned(m.Owner) >= perOwner {
 			return ErrQuota

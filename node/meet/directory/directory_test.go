@@ -35,7 +35,10 @@ func must(t testing.TB, err error) {
 }
 
 func draft(owner string, life time.Duration) *meetpb.Meeting {
-	return &meetpb.Meeting{Owner: owner, Title: "Weekly meeting of the planning", CreatedS: time.Now().Unix(), ExpiresS: time.Now().Add(life).Unix()}
+	return &meetpb.Meeting{
+		Id: NewID(owner, false), Owner: owner, Title: "Weekly meeting of the planning",
+		CreatedS: time.Now().Unix(), ExpiresS: time.Now().Add(life).Unix(),
+	}
 }
 
 // Links that users have sent out must survive an upgrade.
@@ -118,7 +121,6 @@ func BenchmarkDirectory(b *testing.B) {
 		shard := new(meetpb.Shard)
 		for i := range 5 * len(list) {
 			m := draft(list[i/5], time.Hour)
-			m.Id = newID(m.Owner)
 			rekey(m, shard)
 			shard.Meetings = append(shard.Meetings, m)
 		}

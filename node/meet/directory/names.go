@@ -26,16 +26,22 @@ const (
 	idLetters = 10
 	// secretSize is the size in bytes of a meeting's secret, and of the keys that are derived from it.
 	secretSize = 16
+	// encryptedSuffix ends the ID of an end-to-end encrypted meeting, and so shows in its link and in the names of its
+	// rooms. Releases up to v1.3.0 take such an ID for malformed, and cannot open the meeting.
+	encryptedSuffix = "-e2ee"
 )
 
 var (
-	idPattern = regexp.MustCompile(fmt.Sprintf(`^[0-9]{%d}[a-z2-7]{%d}$`, shardDigits, idLetters))
+	idPattern = regexp.MustCompile(fmt.Sprintf(`^[0-9]{%d}[a-z2-7]{%d}(%s)?$`, shardDigits, idLetters, encryptedSuffix))
 	// letters has no punctuation, which mail clients drop from the end of a link.
 	letters = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 )
 
 // ValidID reports whether id has the form of a meeting's ID.
 func ValidID(id string) bool { return idPattern.MatchString(id) }
+
+// Encrypted reports whether the meeting with a valid ID is end-to-end encrypted.
+func Encrypted(id string) bool { return strings.HasSuffix(id, encryptedSuffix) }
 
 // ShardOf returns the prefix that a valid ID shares with the other meetings of its owner.
 func ShardOf(id string) string { return id[:shardDigits] }
@@ -49,12 +55,16 @@ func hashNumber(text string) uint64 {
 	return binary.BigEndian.Uint64(sum[:])
 }
 
-// newID spreads the meetings without an owner over all shards.
-func newID(owner string) string {
+// NewID returns an ID for Directory.Create. It spreads the meetings without an owner over all shards.
+func NewID(owner string, encrypted bool) string {
 	if owner == "" {
 		owner = rand.Text()
 	}
-	return ownerShard(owner) + strings.ToLower(rand.Text()[:idLetters])
+	id := ownerShard(owner) + strings.ToLower(rand.Text()[:idLetters])
+	if encrypted {
+		id += encryptedSuffix
+	}
+	return id
 }
 
 // rekey gives a meeting a new secret, and a PIN that is unique in its shard.

@@ -48,6 +48,7 @@ func (d *Desk) Describe(m *meetpb.Meeting) *adminpb.Meeting {
 	return &adminpb.Meeting{
 		Id: m.Id, Title: m.Title, Access: directory.AccessName(m.Access), Room: directory.RoomName(m.Id), CreatedMs: m.CreatedS * 1000, ExpiresMs: m.ExpiresS * 1000,
 		Owner: m.Owner, OwnerName: d.Users.Get(m.Owner).GetName(), Organisers: m.Organisers,
+		Encrypted: directory.Encrypted(m.Id),
 	}
 }
 

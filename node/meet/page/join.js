@@ -1,9 +1,11 @@
 // @ts-check
 // Connects the lobby of node/web to the meeting that the user has opened, and the end of a call to the next screen.
+import { startEncryption } from "../../web/page/browser/encryption.js";
 import { sleep } from "../../web/page/client/sleep.js";
 import { t } from "../../web/page/i18n.js";
 import { Lobby } from "../../web/page/lobby.js";
 import { focus } from "../../web/page/ui/render.js";
+import { ApiError } from "./client/api.js";
 import { noteDeparture, tabID } from "./client/tab.js";
 import { serveCall } from "./incall.js";
 import { Entrance } from "./state/entrance.js";
@@ -85,6 +87,29 @@ function createLobby({ session }) {
  * @returns {Promise<import("../../web/page/lobby.js").Admission | null>} null if the user gave up or was refused
  */
 async function admit(entrance, name) {
+  const { client } = entrance.context;
+  if (!client.encrypted) return requestAdmission(entrance, name);
+  // Before the wait, during which the node that serves the worker can fail.
+  const encryption = await startEncryption(client.id).catch((err) => {
+    throw new ApiError("encryption_unavailable", String(err));
+  });
+  try {
+    const admission = await requestAdmission(entrance, name);
+    if (!admission) encryption.close();
+    else if (!encryption.running) throw new ApiError("encryption_unavailable");
+    return admission && { ...admission, encryption };
+  } catch (err) {
+    encryption.close();
+    throw err;
+  }
+}
+
+/**
+ * @param {Entrance} entrance
+ * @param {string} name
+ * @returns {ReturnType<typeof admit>}
+ */
+async function requestAdmission(entrance, name) {
   const { context } = entrance, { meeting, signal } = context, visitor = { name, tab: tabID() };
   try {
     const { token, waited } = await entrance.enter(visitor);

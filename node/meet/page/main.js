@@ -1,11 +1,13 @@
 // @ts-check
 // Starts the meeting service's page, and shows the screen for the URL. Navigation never loads another document or
 // script, because the node that served them may have failed since.
+import { supportsEncryption } from "../../web/page/browser/encryption.js";
 import { catalogue, t } from "../../web/page/i18n.js";
 import { list } from "../../web/page/client/regions.js";
 import { startPage } from "../../web/page/page.js";
 import { ApiError, MeetingClient, failoverOrder } from "./client/api.js";
-import { repair } from "./client/links.js";
+import { isEncrypted, meetingIn, repair } from "./client/links.js";
+import { noteSignIn, takeReturnPath } from "./client/tab.js";
 import { joinNow, showJoin } from "./join.js";
 import { Account } from "./state/account.js";
 import { GUIDE, HOME } from "./state/context.js";
@@ -85,12 +87,14 @@ async function showMeeting(context) {
   const host = hostKey();
   if (client?.id !== id || host) client = new MeetingClient(id, await origins);
   const meeting = await client.post("/open", { link, host });
+  const unsupported = client.encrypted && !await supportsEncryption();
   if (context.signal.aborted) return;
   // A host who shares the address bar must not share the host key. It is now in a cookie.
   if (host) history.replaceState(null, "", meeting.path);
   const hostScreen = hostScreens.get(location.hash);
   if (hostScreen && meeting.role !== "host") throw new ApiError("host_only");
   if (meeting.access === "signed_in" && meeting.role === "guest") throw new ApiError("sign_in_required");
+  if (unsupported && !hostScreen) throw new ApiError(isSecureContext ? "cannot_encrypt" : "needs_https");
   await (hostScreen ?? showJoin)({ ...context, client, meeting });
 }
 
@@ -102,6 +106,7 @@ addEventListener("click", (event) => {
   const anchor = event.target instanceof Element ? event.target.closest("a") : null;
   const href = anchor?.getAttribute("href");
   const modified = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
+  if (href?.startsWith("/auth/signin") && !modified) noteSignIn();
   if (!href?.startsWith(HOME) || anchor?.download || anchor?.target || modified) return;
   event.preventDefault();
   navigate(href);
@@ -110,6 +115,8 @@ addEventListener("click", (event) => {
 await startPage();
 const signInError = `signin_${new URLSearchParams(location.search).get("signin_error")}`;
 history.replaceState(null, "", repair(location));
+const returnPath = takeReturnPath();
+if (returnPath && !isEncrypted(meetingIn(location.pathname))) history.replaceState(null, "", returnPath);
 mountShell(account);
 await showRoute();
 if (signInError in catalogue) pageFeedback.error(t(signInError));

@@ -69,6 +69,11 @@ func Refusal(v rights.Verdict) error {
 	return refusals[v]
 }
 
+// Excluded returns the error for something that an encrypted meeting cannot have.
+func Excluded(what rights.Exclusion) error {
+	return Fail(http.StatusConflict, "encrypted", "this meeting is end-to-end encrypted, which excludes "+string(what))
+}
+
 // Invalid returns the error for a malformed request.
 func Invalid(format string, a ...any) error {
 	return Fail(http.StatusBadRequest, "invalid", fmt.Sprintf(format, a...))

@@ -155,8 +155,11 @@ func writeJSON(w http.ResponseWriter, status int, v any) {
 func (rt *Router) Meeting(route string, h Handler) {
 	method, path, _ := strings.Cut(route, " ")
 	pattern := method + " " + rights.MeetingPath + path
-	who := rights.AudienceOf(pattern)
+	who, exclusion := rights.AudienceOf(pattern), rights.ExclusionOf(pattern)
 	rt.Handle(pattern, rt.identifyInvitee, func(c *Call) (any, error) {
+		if exclusion != "" && directory.Encrypted(c.Meeting.Id) {
+			return nil, Excluded(exclusion)
+		}
 		c.Ctx = api.OnBehalfOf(c.Ctx, string(c.Pass.Attendee), c.Address)
 		if who == rights.Invitees || method == http.MethodGet {
 			return h(c)

@@ -29,6 +29,8 @@ var (
 	Councils = Upgrade{
 		"KnowsCouncils", "members, rules and a limited audience need all nodes upgraded beyond v1.3.0",
 	}
+	// Encryption exists because a node of v1.3.0 would not apply the hosts' decisions in such a meeting's rooms.
+	Encryption = Upgrade{"KnowsEncryption", "end-to-end encryption needs all nodes upgraded beyond v1.3.0"}
 )
 
 // askTimeout is how long a host waits for another node.
@@ -37,8 +39,9 @@ const askTimeout = 2 * time.Second
 // ConfirmUpgrades makes this node pass the RequireUpgrade of the others.
 func (rt *Router) ConfirmUpgrades() {
 	confirm := func(_ context.Context, _ cluster.Scope, q *emptypb.Empty) (*emptypb.Empty, error) { return q, nil }
-	GroupsAndPolls.method.Serve(rt.Deps.Cluster, confirm)
-	Councils.method.Serve(rt.Deps.Cluster, confirm)
+	for _, u := range []Upgrade{GroupsAndPolls, Councils, Encryption} {
+		u.method.Serve(rt.Deps.Cluster, confirm)
+	}
 }
 
 // RequireUpgrade fails if a node that answers does not know a feature.

@@ -111,6 +111,9 @@ func (p *Participants) Change(changes []roster.Change, now time.Time) (all, own 
 // quiet reports whether a change can be batched: a participant without tracks joined, became active or left, or
 // a muted one changed in a crowd.
 func (p *Participants) quiet(c roster.Change) bool {
+	if c.Old != nil && c.New == nil && livekit.Encrypts(c.Old.Info) { // the others must change their key
+		return false
+	}
 	if p.Crowded() && muted(c.Old) && muted(c.New) &&
 		(c.Old == nil || c.New == nil || c.Old.Info.Sid == c.New.Info.Sid && c.Old.Hidden == c.New.Hidden) {
 		return true

@@ -27,6 +27,7 @@ import (
 	"maille/node/rtc"
 	"maille/proto/livekit"
 	roompb "maille/proto/room"
+	"maille/relay/leaky"
 )
 
 // Node is what a Hub uses of its node.
@@ -80,6 +81,8 @@ type Client struct {
 	receipt    receipt
 	reorder    delivery.Reorder
 	rejected   bool // the last reliable packet was rejected, which explains a gap
+
+	keyMessages leaky.Bucket
 
 	blobs      blobs
 	published  map[uint16]*dataTrack                 // by the client's handle
@@ -153,11 +156,14 @@ func (c *Client) charge(ch rtc.Channel, receivers, bytes int) {
 var errNoRecipients = errors.New("data: none of the recipients are in the room")
 
 func (c *Client) Publish(reliable bool, raw []byte) {
-	switch d, err := c.accept(reliable, raw); {
+	keys := isKeyMessage(c.p.Info(), raw)
+	switch d, err := c.accept(reliable, raw, keys); {
 	case err != nil:
-		c.rejected = c.rejected || reliable
+		c.rejected = c.rejected || reliable && !keys
 		c.hub.node.Refuse(rejection.Data)
 		c.hub.log.Debug("data packet rejected", "identity", c.p.Info().Identity, "err", err)
+	case keys:
+		c.publishKeyMessage(d)
 	case c.exceedsRoomLimit(d):
 		c.rejected = c.rejected || reliable && !c.p.Quirks().Has(quirks.DataReceipts)
 		c.hub.node.Refuse(rejection.Backlog)
@@ -187,10 +193,10 @@ func channelOf(d *roompb.Data) rtc.Channel {
 	return rtc.Lossy
 }
 
-func (c *Client) accept(reliable bool, raw []byte) (*roompb.Data, error) {
+func (c *Client) accept(reliable bool, raw []byte, keyMessage bool) (*roompb.Data, error) {
 	info := c.p.Info()
 	// An audience can applaud although the chat is closed.
-	if !info.Permission.CanPublishData && (!livekit.InAudience(info) || reactionOf(raw) == "") {
+	if !info.Permission.CanPublishData && !keyMessage && (!livekit.InAudience(info) || reactionOf(raw) == "") {
 		return nil, errForbidden
 	}
 	s, err := stamp(raw, sender{

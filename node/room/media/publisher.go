@@ -88,8 +88,9 @@ func (p *Publisher) add(req *livekit.AddTrackRequest) (livekit.RequestResponse_R
 		}
 		pub = &publication{info: info, cid: req.Cid}
 		e := expect(pub)
-		// RED cannot be split into its blocks when it is encrypted.
-		if e.Kind == relay.Audio && !req.DisableRed && req.Encryption == livekit.Encryption_NONE {
+		// RED cannot be split into its blocks when an SDK has encrypted it.
+		splittable := req.Encryption == livekit.Encryption_NONE || livekit.Encrypts(p.p.Info())
+		if e.Kind == relay.Audio && !req.DisableRed && splittable {
 			e.Mime = rtc.MimeRED
 		}
 		for _, c := range req.SimulcastCodecs {

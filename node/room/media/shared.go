@@ -22,7 +22,7 @@ const mutedPullLimit = 512
 
 func (t *Tracks) shareable(m *roster.Member, info *livekit.TrackInfo) bool {
 	mime := m.Mime(info.Sid)
-	return ranked(info) && !info.Stereo && info.Encryption == livekit.Encryption_NONE &&
+	return ranked(info) && !info.Stereo && (info.Encryption == livekit.Encryption_NONE || livekit.Encrypts(m.Info)) &&
 		disclosure.AllowsLive(disclosure.Audience.Info, m, info.Sid) &&
 		t.loudest > 0 && t.loudest+audio.Overlap <= rtc.SharedStreams &&
 		(strings.EqualFold(mime, rtc.MimeRED) || strings.EqualFold(mime, "audio/opus"))

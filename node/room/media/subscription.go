@@ -284,10 +284,12 @@ func (s *Subscriber) codecRefused(sid relay.TrackID, sub *subscription) {
 	}
 }
 
-// ReportUndecodable handles the built-in page's report that it decodes none of a video's primary codec.
+// ReportUndecodable handles the built-in page's report that it decodes none of a video's primary codec. In an encrypted
+// meeting, the page only counts the frames that it has decrypted.
 func (s *Subscriber) ReportUndecodable(u *livekit.UndecodableVideo) {
 	sid := relay.TrackID(u.GetTrackSid())
-	if sub := s.subs[sid]; sub != nil && mayFallBack(sub.info) {
+	sub := s.subs[sid]
+	if sub != nil && (mayFallBack(sub.info) || livekit.Encrypts(s.p.Info()) && len(sub.info.Codecs) > 1) {
 		s.codecUndecodable(sid, sub, sub.info.Codecs[0].MimeType)
 	}
 }

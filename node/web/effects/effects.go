@@ -1,5 +1,5 @@
-// Package effects pins the third-party libraries for background blur and the noise filter. They are not in the repository:
-// deploy/release downloads them into Dir, and a build embeds what it finds there.
+// Package effects pins the third-party libraries for background blur, the noise filter and ML-KEM. They are not in the
+// repository: deploy/release downloads them into Dir, and a build embeds what it finds there.
 package effects
 
 import (
@@ -19,7 +19,9 @@ type Library struct {
 	Files []string
 	// Main, unless empty, is the name under which the package's index.js is served.
 	Main string
-	// Imports maps the packages that Main imports to their Main. A browser cannot resolve a package's name.
+	// Prefix starts the served names of the other files.
+	Prefix string
+	// Imports maps the modules that the files import to their served names. A browser cannot resolve a package's name.
 	Imports map[string]string
 }
 
@@ -28,7 +30,7 @@ func (l Library) ServedName(file string) string {
 	if l.Main != "" && path.Base(file) == "index.js" {
 		return l.Main
 	}
-	return path.Base(file)
+	return l.Prefix + path.Base(file)
 }
 
 // Libraries has only the builds for WebAssembly SIMD, which every supported browser has.
@@ -56,6 +58,22 @@ var Libraries = []Library{
 		Name: "@sapphi-red/web-noise-suppressor", Version: "0.4.1",
 		SHA256: "fb2f23208991c9472c8323d58ede1c9c3232bdef61f6df9f92e56fe5b52342a9",
 		Files:  []string{"dist/index.js", "dist/rnnoise/workletProcessor.js", "dist/rnnoise_simd.wasm"},
+	},
+	{
+		// For the browsers whose WebCrypto lacks ML-KEM.
+		Name: "@noble/post-quantum", Version: "0.8.0",
+		SHA256: "d2290d579042d9bfd565fedd1456cb36187d96f315238fb1084e43a56c51a5b3",
+		Files:  []string{"ml-kem.js", "utils.js"}, Prefix: "pq-",
+		Imports: map[string]string{
+			"./utils.js": "pq-utils.js", "@noble/hashes/sha3.js": "hashes-sha3.js",
+			"@noble/hashes/utils.js": "hashes-utils.js",
+		},
+	},
+	{
+		Name: "@noble/hashes", Version: "2.5.0",
+		SHA256: "6987ee3db5425d0e057e0ece49c6df3412562097740e3780f1e0f22ca7dc455e",
+		Files:  []string{"sha3.js", "utils.js"}, Prefix: "hashes-",
+		Imports: map[string]string{"./utils.js": "hashes-utils.js"},
 	},
 }
 

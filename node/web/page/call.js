@@ -7,7 +7,7 @@ import { CallAudio } from "./media/audio.js";
 import { chime, playCue } from "./media/cues.js";
 import { initialCall } from "./state/call.js";
 import { CallStore } from "./state/callstore.js";
-import { settleMessage } from "./state/chat.js";
+import { receiveMessage, settleMessage } from "./state/chat.js";
 import { ChatHistory } from "./state/chathistory.js";
 import { Demo } from "./state/demo.js";
 import { Inbox } from "./state/inbox.js";
@@ -53,7 +53,8 @@ export class Call extends CallStore {
    * @param {import("./media/controller.js").Controller} options.controller
    */
   constructor({ room, admission, nodes, extension, controller }) {
-    const ended = new AbortController(), session = new Session({ ...nodes, token: admission.token });
+    const ended = new AbortController(), { token, encryption } = admission;
+    const session = new Session({ ...nodes, token, encryption });
     const meeting = {
       id: admission.room || room, title: admission.title || room, invitation: admission.invitation ?? "",
     };
@@ -95,16 +96,17 @@ export class Call extends CallStore {
   }
 
   #connectSession() {
-    const { session, controller } = this, history = new ChatHistory(this, session);
+    const { session, controller } = this, history = this.state.room.keys ? null : new ChatHistory(this, session);
     const inbox = new Inbox(this, (topic, payload) => this.feature?.serverMessage?.(topic, payload));
     session.on = {
       event: (event) => controller.dispatch(event),
       changed: () => this.update(roomChanged, session.report()),
       arrivals: (joined, left) => this.update(announceArrivals, joined, left),
       packet: (packet) => inbox.receive(packet),
+      decrypted: (message) => this.update(receiveMessage, message),
       receipt: (receipt) => {
         this.update(settleMessage, receipt);
-        history.keep(receipt);
+        history?.keep(receipt);
       },
       measured: () => this.update((state) => {
         roomChanged(state, session.report());
@@ -131,6 +133,7 @@ export class Call extends CallStore {
     switch (effect.type) {
       case "device": return controller.dispatch(effect.event);
       case "deliver": return session.deliver(effect.id, effect.packets);
+      case "deliverSealed": return session.deliverSealed(effect.id, effect.text);
       case "attributes": return session.send({ updateMetadata: { attributes: effect.attributes } });
       case "listAll": return session.listAll();
       case "takeAudio": return this.audio.take();
@@ -150,7 +153,7 @@ export class Call extends CallStore {
   /** Asks for a transcription of the room, or is undefined if the page cannot. */
   get startSubtitles() {
     const start = this.extension.startSubtitles;
-    return start && (() => start(this));
+    return start && !this.state.room.keys ? () => start(this) : undefined;
   }
 
   parts() { return this.feature?.parts?.() ?? {}; }

@@ -23,6 +23,7 @@ import { draw, focus, mount } from "./ui/render.js";
  *
  * @typedef {object} Admission
  * @property {string} token
+ * @property {import("./client/encryption/encryption.js").Encryption} [encryption] for an end-to-end encrypted meeting
  * @property {string} [room] identifies the meeting, if the form does not
  * @property {string} [title] defaults to the room name
  * @property {string} [invitation] a link with which others can join; without one, the page offers none

@@ -1,6 +1,7 @@
 // @ts-check
 // The client of the meeting service's HTTP API, with failover between nodes.
 import { sleep } from "../../../web/page/client/sleep.js";
+import { isEncrypted, leadsElsewhere } from "./links.js";
 
 /**
  * @typedef {object} Session
@@ -158,6 +159,8 @@ export class MeetingClient {
     this.#origins = origins;
   }
 
+  get encrypted() { return isEncrypted(this.id); }
+
   /** Whether requests currently go to another origin than the page's. */
   get failedOver() { return this.#origins[0] !== location.origin; }
 
@@ -169,6 +172,7 @@ export class MeetingClient {
    */
   async request(method, route, options) {
     const result = await decode(await this.fetch(method, `/m/api/meetings/${this.id}${route}`, options));
+    if (this.encrypted && leadsElsewhere(result, this.id)) throw new ApiError("link_replaced");
     this.#pass = result?.pass ?? this.#pass;
     if (route === "/open" || route === "/join") this.#renew = () => this.request(method, route, options);
     return result;

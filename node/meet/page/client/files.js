@@ -14,7 +14,10 @@ import { ApiError } from "./api.js";
 export async function sourceOf(client, path, signal) {
   await client.fetch("HEAD", path);
   if (!client.failedOver) return path;
-  const url = URL.createObjectURL(await (await client.fetch("GET", path)).blob());
+  // A blob has the page's origin, so no node may make it a document.
+  const blob = await (await client.fetch("GET", path)).blob();
+  const [type] = blob.type.match(/^(audio\/\w+|video\/\w+|text\/vtt)/) ?? ["application/octet-stream"];
+  const url = URL.createObjectURL(blob.slice(0, blob.size, type));
   signal.addEventListener("abort", () => URL.revokeObjectURL(url));
   return url;
 }

@@ -1,9 +1,13 @@
 // @ts-check
-// The ID of this tab, from which the server derives the participant's identity.
+// What this tab remembers across a reload and a sign-in.
+import { isEncrypted, meetingIn } from "./links.js";
 
-const KEY = "maille.tab";
+const KEY = "maille.tab", RETURN_KEY = "maille.return";
 
-/** Identifies this tab across reloads, so that a reload replaces its participant and a second tab adds one. */
+/**
+ * The server derives the participant's identity from this ID, so that a reload replaces its participant and a second
+ * tab adds one.
+ */
 export function tabID() {
   const fresh = crypto.getRandomValues(new Uint32Array(2)).join("");
   try {
@@ -29,4 +33,24 @@ export function noteDeparture() {
     // tabID is then new for each join
   }
   return !unloading;
+}
+
+/** After a sign-in, a node chooses the page. It must not exchange an encrypted meeting for one that it can read. */
+export function noteSignIn() {
+  try {
+    if (isEncrypted(meetingIn(location.pathname))) sessionStorage.setItem(RETURN_KEY, location.pathname);
+  } catch {
+    // the link in the address bar still shows the mode
+  }
+}
+
+/** @returns {string | null} once, the path of the encrypted meeting from which the user has left to sign in */
+export function takeReturnPath() {
+  try {
+    const path = sessionStorage.getItem(RETURN_KEY);
+    sessionStorage.removeItem(RETURN_KEY);
+    return path;
+  } catch {
+    return null;
+  }
 }

@@ -50,6 +50,11 @@ export class Entrance extends Store {
 
   get #link() { return this.context.meeting.path.split("/").pop(); }
 
+  /** @param {Visitor} visitor */
+  #request(visitor) {
+    return { ...visitor, link: this.#link, language, ...this.context.client.encrypted && { encrypted: true } };
+  }
+
   /**
    * Keeps the notice current until the user leaves the meeting's page.
    * @param {() => boolean} inCall the call shows its own notices
@@ -69,7 +74,7 @@ export class Entrance extends Store {
    * @returns {Promise<{token?: string, waited: boolean}>} without a token if the user gave up
    */
   async enter(visitor) {
-    const body = { ...visitor, link: this.#link, language };
+    const body = this.#request(visitor);
     /** @type {Answer} */
     const answer = await this.context.client.post("/join", body);
     return { token: answer.token ?? await this.#wait(body, waitingReason(answer)), waited: !answer.token };
@@ -120,7 +125,7 @@ export class Entrance extends Store {
    * @returns {Promise<import("../../../web/page/media/controller.js").Renewal>}
    */
   async reenter(visitor) {
-    const body = { ...visitor, link: this.#link, language, returning: true };
+    const body = { ...this.#request(visitor), returning: true };
     try {
       const { token } = await this.context.client.request("POST", "/join", { body, timeout: POLL_TIMEOUT });
       return token ? { token } : { waiting: true };

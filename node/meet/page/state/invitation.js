@@ -1,6 +1,7 @@
 // @ts-check
 // The invitation to a meeting, as a link, a text and a calendar file.
 import { language, t } from "../../../web/page/i18n.js";
+import { isEncrypted, meetingIn } from "../client/links.js";
 import { titleOf } from "./format.js";
 import { describeSchedule } from "./schedule.js";
 
@@ -21,6 +22,7 @@ export function invitationText(meeting) {
   return [
     `${t("invitationText", { title: titleOf(meeting) })}\n${invitationURL(meeting)}`,
     schedule && describeSchedule(schedule),
+    isEncrypted(meetingIn(meeting.path)) && t("invitationEncrypted"),
     attendance && t("attendanceNotice"),
     phone && `${t("dialIn")} ${phone.number}\n${t("dialPIN")} ${formatPIN(phone.pin)}`,
   ].filter(Boolean).join("\n\n");

@@ -1,6 +1,7 @@
 // @ts-check
 // Lists and creates the user's meetings.
-import { request } from "../client/api.js";
+import { ApiError, request } from "../client/api.js";
+import { isEncrypted, meetingIn } from "../client/links.js";
 
 /** @import { Meeting, Session } from "../client/api.js" */
 /** @import { Context } from "./context.js" */
@@ -11,8 +12,11 @@ const MEETINGS = "/m/api/meetings";
  * @param {Session} session
  * @returns {Promise<Meeting[]>}
  */
-export const listMeetings = async ({ user, may_create: mayCreate }) =>
-  (user || mayCreate ? (await request("GET", MEETINGS)).meetings : []);
+export async function listMeetings({ user, may_create: mayCreate }) {
+  const /** @type {Meeting[]} */ meetings = user || mayCreate ? (await request("GET", MEETINGS)).meetings : [];
+  if (meetings.some(({ path }) => !meetingIn(path))) throw new ApiError("link_replaced");
+  return meetings;
+}
 
 /**
  * Creates a meeting that needs no decisions, and enters it.
@@ -29,6 +33,8 @@ export async function meetNow({ session, enter }) {
  * @param {Record<string, unknown>} fields of the form, which omits a switch that is off
  */
 export async function createMeeting({ navigate }, fields) {
-  const { path } = await request("POST", MEETINGS, { ...fields, webinar: "webinar" in fields });
+  const encrypted = "encrypted" in fields;
+  const { path } = await request("POST", MEETINGS, { ...fields, webinar: "webinar" in fields, encrypted });
+  if (encrypted && !isEncrypted(meetingIn(path))) throw new ApiError("not_encrypted"); // as by a node of v1.3.0
   await navigate(`${path}#settings`);
 }

@@ -17,6 +17,8 @@ export const NEXT_STEPS = {
   removed: { symbol: "shield", again: "retry" },
   refused: { symbol: "shield" },
   locked: { symbol: "padlock", again: "retry" },
+  cannot_encrypt: { symbol: "padlock" },
+  needs_https: { symbol: "padlock" },
   not_found: { symbol: "info" },
   bad_host_key: { symbol: "info" },
   sign_in_required: { symbol: "padlock", signIn: true },

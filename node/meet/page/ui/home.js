@@ -7,6 +7,7 @@ import { h, memo } from "../../../web/page/ui/elements.js";
 import {
   actionButton, actionForm, box, button, feedbackArea, heading, hint, icon, link, submitButton,
 } from "../../../web/page/ui/widgets.js";
+import { isEncrypted, meetingIn } from "../client/links.js";
 import { copy } from "../state/clipboard.js";
 import { formatDate, titleOf } from "../state/format.js";
 import { invitationURL } from "../state/invitation.js";
@@ -49,10 +50,16 @@ function openNewMeeting(context) {
   const feedback = new Feedback();
   openDialog(t("newMeeting"), ({ close }) => actionForm(feedback, "create", (fields) => createMeeting(context, fields),
     titleAndAccess(context.session, { title: "", access: "waiting_room" }),
-    switchField("webinar", "webinar"),
+    h("div", { class: "stack", onchange: excludeOthers },
+      switchField("webinar", "webinar"), switchField("encrypted", "encrypted")),
     feedbackArea(feedback),
     box("row end",
       button(t("cancel"), {}, close), submitButton(feedback, t("create"), { id: "create", class: "primary" }))));
+}
+
+/** @param {{target: HTMLInputElement, currentTarget: HTMLElement}} event of a switch, which turns the others off */
+function excludeOthers({ target, currentTarget }) {
+  for (const other of currentTarget.querySelectorAll("input")) if (other !== target) other.checked = false;
 }
 
 /**
@@ -69,14 +76,14 @@ const meetingList = (meetings, feedback) => box("stack", heading("h2", t("myMeet
  * @param {Feedback} feedback
  */
 function meetingRow(meeting, feedback) {
-  const { path, access, created } = meeting, name = titleOf(meeting);
+  const { path, access, created } = meeting, name = titleOf(meeting), encrypted = isEncrypted(meetingIn(path));
+  const facts = [encrypted && t("encrypted"), t(`access_${access}`), t("createdOn", { date: formatDate(created) })];
   /** @type {(action: string, look: string, symbol?: string) => [string, ButtonProps]} */
   const labelled = (action, look, symbol) =>
     [action, { class: look, icon: symbol, title: action, "aria-label": t("actionOn", { action, name }) }];
   return h("li", {},
-    box("emblem", icon("cam")),
-    box("lines", h("h3", {}, name),
-      hint(`${t(`access_${access}`)} · ${t("createdOn", { date: formatDate(created) })}`)),
+    box("emblem", icon(encrypted ? "padlock" : "cam")),
+    box("lines", h("h3", {}, name), hint(facts.filter(Boolean).join(" · "))),
     box("row",
       button(...labelled(t("copyLink"), "copy plain compact", "copy"), () => copy(invitationURL(meeting), feedback)),
       link(...labelled(t("recordings"), "recordings plain compact", "recorder"), `${path}#recordings`),

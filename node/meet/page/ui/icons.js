@@ -18,7 +18,6 @@ const paths = {
   info: "M3 12a9 9 0 1 0 18 0 9 9 0 1 0-18 0M12 11v5M12 8v.01",
   merge: "M12 3v6M9 6l3 3 3-3M12 21v-6m-3 3 3-3 3 3M4 12h16",
   minus: "M6 12h12",
-  padlock: "M5 11h14v9H5ZM8 11V8a4 4 0 0 1 8 0v3",
   play: "M8 5v14l11-7Z",
   proxy: "M4 17v-3a5 5 0 0 1 5-5h11m-4-4 4 4-4 4",
   shield: "M12 3 5 6v6c0 4 3 7 7 9 4-2 7-5 7-9V6ZM9 12l2 2 4-4",

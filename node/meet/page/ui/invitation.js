@@ -23,6 +23,10 @@ export const linkField = (id, label, url, feedback) => field(label,
   h("input", { id, value: url, readonly: true, onfocus: (event) => event.target.select() }),
   button(t("copyLink"), { class: "tonal", icon: "copy" }, () => copy(url, feedback)));
 
+export const encryptionLine = () =>
+  h("p", { class: "dial-in encrypted" }, icon("padlock"), h("span", { class: "lines" },
+    h("strong", {}, t("encrypted")), h("span", { class: "hint" }, t("encryptedHint"))));
+
 /** @param {Meeting} meeting */
 export const dialIn = ({ dial_in: phone }) => phone &&
   h("p", { class: "dial-in" }, icon("dial"), h("span", { class: "lines" },
@@ -37,6 +41,7 @@ export const dialIn = ({ dial_in: phone }) => phone &&
 export const invitation = (meeting, client, feedback) => box("stack",
   linkField("invite-link", t("invitationLink"), invitationURL(meeting), feedback),
   hint(t(`access_${meeting.access}_hint`)),
+  client.encrypted && encryptionLine(),
   scheduleLines(meeting),
   dialIn(meeting),
   box("row",

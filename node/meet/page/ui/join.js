@@ -5,7 +5,7 @@ import { h } from "../../../web/page/ui/elements.js";
 import { box, button, heading, hint, icon, link } from "../../../web/page/ui/widgets.js";
 import { titleOf } from "../state/format.js";
 import { openConnectionTest } from "./connectiontest.js";
-import { dialIn } from "./invitation.js";
+import { dialIn, encryptionLine } from "./invitation.js";
 import { scheduleLines } from "./schedule.js";
 
 /** @import { Lobby } from "../../../web/page/lobby.js" */
@@ -38,6 +38,7 @@ function details({ session, meeting, client }, lobby) {
   const outsider = !host && meeting.access === "colleagues" && !meeting.colleague;
   const waits = outsider || (!host && meeting.access === "waiting_room");
   return box("stack tight",
+    client.encrypted && encryptionLine(),
     hint(waits ? `${role} ${t("joinWillWait")}` : role),
     meeting.listens && hint(t("joinAsAudience")),
     outsider && !session.user && hint(t("joinSignInFirst")),

@@ -50,10 +50,11 @@ function accessCard(settings) {
 
 /** @param {Settings} settings */
 function presetsCard(settings) {
-  const { feedback } = settings.context, { meeting } = settings.state;
+  const { feedback, client } = settings.context, { meeting } = settings.state;
+  const switches = PRESET_SWITCHES.filter(([name]) => !client.encrypted || name === "screen_share");
   return box("card stack", heading("h2", t("presets")),
     actionForm(feedback, "save-presets", (fields) => settings.savePresets(fields),
-      PRESET_SWITCHES.map(([name, label]) => switchField(name, label, meeting[name])),
+      switches.map(([name, label]) => switchField(name, label, meeting[name])),
       field(t("chatMode"), select({ id: "preset-chat", name: "chat", defaultValue: meeting.chat }, chatModes())),
       box("row", submitButton(feedback, t("save"), { id: "save-presets", class: "tonal" }))));
 }

@@ -34,6 +34,11 @@ export class DataLine {
     return sequence;
   }
 
+  // sendUnnumbered sends a packet that is neither acknowledged nor repeated.
+  sendUnnumbered(packet) {
+    if (this.open) this.channel.send(encodeData(packet));
+  }
+
   // hold keeps new packets until resend, because they would overtake those that the node has missed.
   hold() { this.heldAfter ??= this.sequence; }
 

@@ -9,17 +9,23 @@ export const Attribute = {
   SPOKEN_LANGUAGE: "maille.spoken_language", PAGE_LANGUAGE: "maille.page_language",
   ROOM_MICROPHONE: "maille.room_microphone", NODE: "maille.node", SEAT: "maille.seat", SIGN_IN: "maille.signin",
   ROLE: "maille.role", GUEST: "maille.guest", NAME: "maille.name", ATTENDANCE: "maille.attendance",
-  AFFILIATION: "maille.affiliation",
+  AFFILIATION: "maille.affiliation", ENCRYPTED: "maille.encrypted",
 };
 
 export const Topic = {
-  CHAT: "lk.chat", TRANSCRIPTION: "maille.transcription", DATA_LOSS: "maille.data_loss",
-  CHAT_DELETED: "maille.chat.deleted", GROUPS: "maille.groups", POLLS: "maille.polls", NOTICES: "maille.notices",
+  CHAT: "lk.chat", KEYS: "maille.keys", SEALED_CHAT: "maille.sealed_chat", TRANSCRIPTION: "maille.transcription",
+  DATA_LOSS: "maille.data_loss", CHAT_DELETED: "maille.chat.deleted", GROUPS: "maille.groups", POLLS: "maille.polls",
+  NOTICES: "maille.notices",
 };
 
 /** livekit.LeaveRequest.Action */
 export const Action = {
   DISCONNECT: 0, RESUME: 1, RECONNECT: 2,
+};
+
+/** livekit.Encryption.Type */
+export const Encryption = {
+  NONE: 0, GCM: 1, CUSTOM: 2,
 };
 
 /** livekit.ParticipantInfo.Kind */
@@ -872,6 +878,111 @@ const DataPacketTable = new Message([
   [15, "streamTrailer", DataStreamTrailerTable, ONEOF],
 ]);
 
+/**
+ * @typedef {object} KeyEnvelope
+ * @property {Uint8Array} signer
+ * @property {Uint8Array} body
+ * @property {Uint8Array} signature
+ */
+const KeyEnvelopeTable = new Message([
+  [1, "signer", BYTES], [2, "body", BYTES], [3, "signature", BYTES],
+]);
+
+/**
+ * @typedef {object} KeyStamp
+ * @property {string} holder
+ * @property {Uint8Array} term
+ * @property {number} epoch
+ * @property {number} tag
+ * @property {number} floor
+ * @property {number} clock
+ * @property {number} kem
+ */
+const KeyStampTable = new Message([
+  [1, "holder", STRING], [2, "term", BYTES], [3, "epoch", UINT32], [4, "tag", UINT32], [5, "floor", UINT32],
+  [6, "clock", UINT64], [7, "kem", UINT32],
+]);
+
+/**
+ * @typedef {object} KeyHello
+ * @property {Uint8Array} term
+ * @property {string} identity
+ * @property {number} kem
+ * @property {Uint8Array} publicKey
+ * @property {number} clock
+ * @property {number} blockedEpoch
+ * @property {Uint8Array} holder
+ */
+const KeyHelloTable = new Message([
+  [1, "term", BYTES], [2, "identity", STRING], [3, "kem", UINT32], [4, "publicKey", BYTES], [5, "clock", UINT64],
+  [6, "blockedEpoch", UINT32], [7, "holder", BYTES],
+]);
+
+/**
+ * @typedef {object} KeyMember
+ * @property {Uint8Array} signer
+ * @property {string} identity
+ * @property {string} name
+ * @property {number} kem
+ */
+const KeyMemberTable = new Message([
+  [1, "signer", BYTES], [2, "identity", STRING], [3, "name", STRING], [4, "kem", UINT32],
+]);
+
+/**
+ * @typedef {object} KeyEpoch
+ * @property {number[]} removed
+ * @property {KeyMember[]} added
+ * @property {Uint8Array[]} wraps
+ */
+const KeyEpochTable = new Message([
+  [1, "removed", UINT32, REPEATED], [2, "added", KeyMemberTable, REPEATED], [3, "wraps", BYTES, REPEATED],
+]);
+
+/**
+ * @typedef {object} KeyAdmission
+ * @property {number} position
+ * @property {number} helloClock
+ * @property {Uint8Array} encapsulation
+ * @property {Uint8Array} wrap
+ */
+const KeyAdmissionTable = new Message([
+  [1, "position", UINT32], [2, "helloClock", UINT64], [3, "encapsulation", BYTES], [4, "wrap", BYTES],
+]);
+
+/**
+ * @typedef {object} KeyWelcome
+ * @property {KeyMember[]} members
+ * @property {KeyAdmission[]} admissions
+ */
+const KeyWelcomeTable = new Message([
+  [1, "members", KeyMemberTable, REPEATED], [2, "admissions", KeyAdmissionTable, REPEATED],
+]);
+
+/**
+ * @typedef {object} SealedChat
+ * @property {string} id
+ * @property {string} text
+ * @property {Uint8Array} term
+ * @property {number} epoch
+ */
+const SealedChatTable = new Message([
+  [1, "id", STRING], [2, "text", STRING], [3, "term", BYTES], [4, "epoch", UINT32],
+]);
+
+/**
+ * @typedef {object} KeyMessage
+ * @property {KeyStamp} [stamp]
+ * @property {KeyHello} [hello]
+ * @property {KeyEpoch} [epoch]
+ * @property {KeyWelcome} [welcome]
+ * @property {SealedChat} [chat]
+ */
+const KeyMessageTable = new Message([
+  [1, "stamp", KeyStampTable], [2, "hello", KeyHelloTable, ONEOF], [3, "epoch", KeyEpochTable, ONEOF],
+  [4, "welcome", KeyWelcomeTable, ONEOF], [5, "chat", SealedChatTable, ONEOF],
+]);
+
 /** @typedef {import("./protobuf.js").Init<SignalRequest>} SignalRequestInit */
 /** @param {SignalRequestInit} message */
 export const encodeRequest = (message) => SignalRequestTable.encode(message);
@@ -889,3 +1000,15 @@ export const decodeResponse = (bytes) => SignalResponseTable.decode(bytes);
 export const encodeData = (message) => DataPacketTable.encode(message);
 /** @type {(bytes: Uint8Array) => DataPacket} */
 export const decodeData = (bytes) => DataPacketTable.decode(bytes);
+
+/** @typedef {import("./protobuf.js").Init<KeyEnvelope>} KeyEnvelopeInit */
+/** @param {KeyEnvelopeInit} message */
+export const encodeKeyEnvelope = (message) => KeyEnvelopeTable.encode(message);
+/** @type {(bytes: Uint8Array) => KeyEnvelope} */
+export const decodeKeyEnvelope = (bytes) => KeyEnvelopeTable.decode(bytes);
+
+/** @typedef {import("./protobuf.js").Init<KeyMessage>} KeyMessageInit */
+/** @param {KeyMessageInit} message */
+export const encodeKeyMessage = (message) => KeyMessageTable.encode(message);
+/** @type {(bytes: Uint8Array) => KeyMessage} */
+export const decodeKeyMessage = (bytes) => KeyMessageTable.decode(bytes);

@@ -21,6 +21,8 @@ import { Refused } from "./socket.js";
 const MEDIA_TIMEOUT = 15_000;
 /** In ms, for which a connection may be disconnected and silent before it counts as lost. */
 const GRACE_TIME = 3000;
+/** Without this option, Chromium lets frames bypass a transform that is set too late. With it, it holds them back. */
+const ENCRYPTED = { encodedInsertableStreams: true };
 
 export class PeerPair {
   /** @type {((err?: Error) => void) | null} settles the promise of connected */
@@ -34,15 +36,35 @@ export class PeerPair {
    * @param {ICEServer[]} iceServers
    * @param {number} setupTime in ms, which the signalling connection has taken
    * @param {Handlers} on
+   * @param {import("./encryption/encryption.js").Encryption} [encryption]
    */
-  constructor(iceServers, setupTime, on) {
+  constructor(iceServers, setupTime, on, encryption) {
+    const options = encryption ? ENCRYPTED : {};
     this.#on = on;
     const follow = (/** @type {RTCPeerConnectionState} */ state) => this.#follow(state);
-    this.publisher = new Publisher(iceServers, on.send, follow, setupTime);
-    this.subscriber = new Subscriber(iceServers, on.send, follow, on.tracks, on.data);
+    this.publisher = new Publisher(iceServers, on.send, follow, setupTime, options);
+    this.subscriber = new Subscriber(iceServers, on.send, follow, on.tracks, on.data, options);
+    if (encryption) this.#encrypt(encryption);
     this.publisher.reliable.onopen = on.writable;
     // A node that ends the session closes the channel too, and its reason may arrive later.
     this.publisher.reliable.onclose = () => setTimeout(() => this.#closed || on.lost(true), GRACE_TIME);
+  }
+
+  /**
+   * Publications protects the senders.
+   * @param {import("./encryption/encryption.js").Encryption} encryption
+   */
+  #encrypt(encryption) {
+    const { pc: sending } = this.publisher, { pc: receiving } = this.subscriber;
+    receiving.addEventListener("track", ({ receiver, track }) => encryption.protect(receiver, track.kind));
+    for (const pc of [sending, receiving]) {
+      pc.addEventListener("signalingstatechange", () => {
+        // An m-line that starts inactive has a receiver, but no track event.
+        for (const receiver of receiving.getReceivers()) encryption.protect(receiver, receiver.track.kind);
+        if (pc.signalingState !== "stable") return;
+        encryption.negotiated([...sending.getSenders(), ...receiving.getReceivers()]);
+      });
+    }
   }
 
   get #up() {

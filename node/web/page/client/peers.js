@@ -4,8 +4,9 @@ import { Target } from "./messages.js";
 import { localAnswer, localOffer, offeredTracks, remoteAnswer } from "./sdp.js";
 
 class Peer {
-  constructor(iceServers, target, send, onState) {
-    this.pc = new RTCPeerConnection({ iceServers: servers(iceServers) });
+  constructor(iceServers, target, send, onState, options = {}) {
+    this.options = options;
+    this.pc = new RTCPeerConnection({ ...options, iceServers: servers(iceServers) });
     this.send = send;
     this.target = target;
     this.waiting = []; // candidates that came before the description
@@ -36,7 +37,7 @@ class Peer {
   }
 
   configure(iceServers) {
-    if (iceServers.length) this.pc.setConfiguration({ iceServers: servers(iceServers) });
+    if (iceServers.length) this.pc.setConfiguration({ ...this.options, iceServers: servers(iceServers) });
   }
 
   close() { this.pc.close(); }
@@ -47,8 +48,8 @@ function servers(list) {
 }
 
 export class Publisher extends Peer {
-  constructor(iceServers, send, onState, setupMs) {
-    super(iceServers, Target.PUBLISHER, send, onState);
+  constructor(iceServers, send, onState, setupMs, options) {
+    super(iceServers, Target.PUBLISHER, send, onState, options);
     this.setupMs = setupMs;
     this.id = 0;
     this.reliable = this.pc.createDataChannel("_reliable", { ordered: true });
@@ -87,8 +88,8 @@ export class Publisher extends Peer {
 export class Subscriber extends Peer {
   // onTracks gets the MediaStreamTracks by sid after each offer. onData gets the
   // bytes of each packet, and whether the channel is reliable.
-  constructor(iceServers, send, onState, onTracks, onData) {
-    super(iceServers, Target.SUBSCRIBER, send, onState);
+  constructor(iceServers, send, onState, onTracks, onData, options) {
+    super(iceServers, Target.SUBSCRIBER, send, onState, options);
     this.onTracks = onTracks;
     this.channels = new Map(); // by label
     this.pc.ondatachannel = ({ channel }) => {

@@ -1,7 +1,8 @@
 // @ts-check
 // Makes the publishing connection carry what the model has captured. It decides nothing, and opens and closes no device.
-import { Source } from "./messages.js";
+import { Encryption as EncryptionType, Source } from "./messages.js";
 import { candidates, EncoderLoad, prefer } from "./codecs.js";
+import { isEncryptable } from "./encryption/encryption.js";
 import { demanded, describe } from "./encodings.js";
 
 /** @import { Event, InputName } from "../state/model/model.js" */
@@ -55,12 +56,15 @@ export class Publications {
   #loadTimer = 0;
   #send;
   #dispatch;
+  #encryption;
 
   /**
    * @param {(request: object) => void} send
    * @param {(event: Event) => void} dispatch
+   * @param {import("./encryption/encryption.js").Encryption} [encryption]
    */
-  constructor(send, dispatch) {
+  constructor(send, dispatch, encryption) {
+    this.#encryption = encryption;
     this.#send = send;
     this.#dispatch = dispatch;
   }
@@ -84,7 +88,7 @@ export class Publications {
    */
   attach(publisher, enabled = []) {
     this.#publisher = publisher;
-    this.#enabled = enabled;
+    this.#enabled = this.#encryption ? enabled.filter(isEncryptable) : enabled;
     clearInterval(this.#loadTimer);
     if (publisher) this.#loadTimer = setInterval(() => this.#published.forEach((p) => this.#sample(p)), LOAD_INTERVAL);
     this.#published.clear();
@@ -135,7 +139,7 @@ export class Publications {
     const { track } = capture, possible = track.kind === "video" ? candidates(source, this.#enabled) : [];
     const codecs = possible.filter((codec) => !this.#abandoned.has(codec) || codec === possible.at(-1));
     const { request, encodings } = describe(source, track.id, capture, codecs);
-    const stream = open(pc, source, track, { cid: track.id, codec: codecs[0], encodings });
+    const stream = open(pc, source, track, { cid: track.id, codec: codecs[0], encodings }, this.#encryption);
     if (!stream) {
       this.#rejected.add(track);
       const input = inputOf(source);
@@ -146,8 +150,13 @@ export class Publications {
       streams: [stream], backup: codecs[1], load: new EncoderLoad(), track, muted, confirmed: false,
       size: { width: capture.width, height: capture.height },
     });
-    this.#send({ addTrack: { ...request, muted } });
+    this.#announce({ ...request, muted });
     return true;
+  }
+
+  /** @param {object} request */
+  #announce(request) {
+    this.#send({ addTrack: this.#encryption ? { ...request, encryption: EncryptionType.CUSTOM } : request });
   }
 
   /**
@@ -164,11 +173,11 @@ export class Publications {
     publication.backup = undefined;
     // A track's second sender gets a random ID in the SDP. The node then matches it by kind, if its cid is a new one.
     const cid = `${primary.cid}-${codec}`, { request, encodings } = describe(source, cid, publication.size, [codec]);
-    const stream = open(pc, source, track, { cid, codec, encodings });
+    const stream = open(pc, source, track, { cid, codec, encodings }, this.#encryption);
     if (!stream) return false;
     publication.streams.push(stream);
     publication.confirmed = false;
-    this.#send({ addTrack: { ...request, sid: info.sid } });
+    this.#announce({ ...request, sid: info.sid });
     return true;
   }
 
@@ -295,6 +304,14 @@ export class Publications {
     if (changed) this.#publisher?.negotiate();
   }
 
+  /** Chromium's transforms cannot ask for one themselves. */
+  requestKeyframes() {
+    for (const stream of [...this.#published.values()].flatMap(({ streams }) => streams)) {
+      const encodingOptions = stream.encodings.map(() => ({ keyFrame: true }));
+      if (stream.codec) configure(stream, () => {}, { encodingOptions });
+    }
+  }
+
   /** Whether the node has not confirmed a track, which a resume would then lose. */
   get pending() { return [...this.#published.values()].some(({ confirmed }) => !confirmed); }
 
@@ -311,14 +328,17 @@ export class Publications {
  * @param {number} source
  * @param {MediaStreamTrack} track
  * @param {Pick<Stream, "cid" | "codec" | "encodings">} description
+ * @param {import("./encryption/encryption.js").Encryption} [encryption]
  * @returns {Stream | null} null if the browser refuses the track
  */
-function open(pc, source, track, description) {
+function open(pc, source, track, description, encryption) {
   let transceiver;
   try {
     const streams = [new MediaStream([track])];
     transceiver = pc.addTransceiver(track, { direction: "sendonly", streams, sendEncodings: description.encodings });
+    encryption?.protect(transceiver.sender, track.kind);
   } catch (err) {
+    transceiver?.stop();
     console.warn("the browser refused a track", err);
     return null;
   }
@@ -334,12 +354,13 @@ function open(pc, source, track, description) {
 /**
  * @param {Stream} stream
  * @param {(parameters: RTCRtpSendParameters) => void} change
+ * @param {object} [options]
  */
-function configure(stream, change) {
+function configure(stream, change, options) {
   const { sender } = stream.transceiver;
   stream.configured = stream.configured.then(() => {
     const parameters = sender.getParameters();
     change(parameters);
-    return sender.setParameters(parameters);
+    return sender.setParameters(parameters, options);
   }).catch((err) => console.warn("the encoder was not configured", err));
 }

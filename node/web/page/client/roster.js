@@ -6,6 +6,8 @@ import { NOBODY, participantOf } from "./participant.js";
 /** @import { ConnectionQualityInfo, ParticipantInfo, SpeakerInfo } from "./messages.js" */
 /** @import { Participant, Quality } from "./participant.js" */
 
+/** @typedef {{identity: string, removed: boolean}} Departure removed by a host, also to the waiting room */
+
 /** @type {Record<number, Quality>} */
 const QUALITIES = {
   [LinkQuality.POOR]: "poor", [LinkQuality.LOST]: "poor", [LinkQuality.GOOD]: "fair", [LinkQuality.EXCELLENT]: "good",
@@ -37,15 +39,17 @@ export class Roster {
 
   /**
    * @param {ParticipantInfo[]} infos
-   * @returns {{joined: Participant[], left: Participant[]}}
+   * @returns {{joined: Participant[], left: Participant[], departures: Departure[]}} left lacks those who have moved
    */
   update(infos) {
-    const participants = this.participants = new Map(this.participants), joined = [], left = [];
+    const participants = this.participants = new Map(this.participants), joined = [], left = [], departures = [];
     for (const info of infos) {
       const known = info.identity ? participants.get(info.identity) : this.#bySid(info.sid);
       if (info.state === ParticipantState.DISCONNECTED) {
         // After a resume, the sid can be that of a later session which this page has missed.
         const current = known && (known.sid === info.sid || info.joinedAtMs > known.joinedAtMs);
+        const removed = info.disconnectReason === Reason.PARTICIPANT_REMOVED;
+        if (current || !known) departures.push({ identity: known?.identity ?? info.identity, removed });
         if (!current || known.identity === this.#me) continue;
         participants.delete(known.identity);
         if (info.disconnectReason !== Reason.MIGRATION) left.push(known); // or else they are in another room
@@ -55,7 +59,7 @@ export class Roster {
         if (!known) joined.push(participant);
       }
     }
-    return { joined, left };
+    return { joined, left, departures };
   }
 
   /** @param {string[]} identities */

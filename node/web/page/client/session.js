@@ -38,6 +38,8 @@ import { Watchdog } from "./watchdog.js";
  * @property {{rtt: number, protocol: string, up: Flow, down: Flow, quality: Quality}} connection rtt is in ms
  * @property {ReadonlyMap<string, Reception>} reception by track sid
  * @property {number} signalRtt in ms, or 0
+ * @property {import("./encryption/status.js").Status} [keys] only in an end-to-end encrypted meeting
+ * @property {number} unreadableMessages counts the chat messages of this room that could not be decrypted
  *
  * @typedef {{bitrate: number, loss: number}} Flow in bit/s, and from 0 to 1; NaN until it is measured
  * @typedef {Flow & {width: number, height: number, fps: number, buffer: number, freeze: number}} Reception
@@ -49,6 +51,7 @@ import { Watchdog } from "./watchdog.js";
  * @property {(joined: Participant[], left: Participant[]) => void} arrivals
  * @property {(packet: DataPacket) => void} packet
  * @property {(receipt: import("./outbox.js").Receipt) => void} receipt for a message that deliver has accepted
+ * @property {(message: {id: string, from: string, text: string}) => void} decrypted a chat message
  * @property {() => void} measured the statistics are new
  */
 
@@ -92,6 +95,7 @@ export class Session {
   #region;
   #outbox;
   #decoders;
+  #encryption;
 
   /**
    * @param {object} options
@@ -100,21 +104,50 @@ export class Session {
    * @param {string} options.token
    * @param {string} [options.region]
    * @param {Partial<Handlers>} [options.on]
+   * @param {import("./encryption/encryption.js").Encryption} [options.encryption] the session closes it
    */
-  constructor({ bases, regions, token, region = "", on }) {
+  constructor({ bases, regions, token, region = "", on, encryption }) {
     this.bases = bases;
     this.regions = regions;
     this.token = token;
     this.#region = region;
     /** @type {Handlers} */
     this.on = {
-      event: ignore, changed: ignore, arrivals: ignore, packet: ignore, receipt: ignore, measured: ignore, ...on,
+      event: ignore, changed: ignore, arrivals: ignore, packet: ignore, receipt: ignore, decrypted: ignore,
+      measured: ignore, ...on,
     };
-    this.data = new DataLine((/** @type {DataPacket} */ packet) => this.on.packet(packet));
+    this.data = new DataLine((/** @type {DataPacket} */ packet) => {
+      const usable = encryption?.filter(packet) ?? true;
+      if (usable) this.on.packet(packet);
+    });
     this.#outbox = new Outbox((packet) => this.data.send(packet), (receipt) => this.on.receipt(receipt));
-    this.publications = new Publications((request) => this.send(request), (event) => this.on.event(event));
+    this.publications = new Publications((request) => this.send(request), (event) => this.on.event(event), encryption);
     this.stats = new Stats(() => this, () => this.media, () => this.on.measured());
     this.#decoders = new DecoderWatch(this);
+    this.#encryption = encryption;
+    if (encryption) encryption.on = this.#encryptionHandlers();
+  }
+
+  /** @returns {import("./encryption/encryption.js").Handlers} */
+  #encryptionHandlers() {
+    return {
+      send: (packet) => this.data.sendUnnumbered(packet),
+      sealed: (id, packets) =>
+        (packets ? this.#enqueue(id, packets) : this.on.receipt({ id, delivered: false, sentAt: 0 })),
+      opened: (message) => this.on.decrypted(message),
+      changed: () => this.on.changed(),
+      keyframe: () => this.publications.requestKeyframes(),
+      failed: () => this.on.event({ type: "dismissed", why: { kind: "encryptionFailed" } }),
+    };
+  }
+
+  /** The key holder must know everyone, and every page can become it. */
+  #informEncryption() {
+    const encryption = this.#encryption, name = this.#terms?.room?.name;
+    if (!encryption || name === undefined) return;
+    if (this.socket) this.listAll();
+    encryption.observe(name, this.roster, !this.recovering && this.data.open);
+    encryption.assignVideos(this.subscriber?.pc.getReceivers() ?? [], this.media, this.roster);
   }
 
   get publisher() { return this.#peers?.publisher; }
@@ -135,6 +168,7 @@ export class Session {
       recovering: this.recovering, moving: this.#moving, media: this.media, paused: this.#paused,
       audible: this.subscriptions.audible(this.media), connection, reception: this.stats.pictures,
       quality: /** @type {Quality} */ (worst(self.quality, connection.quality)), signalRtt: this.socket?.rtt ?? 0,
+      keys: this.#encryption?.status, unreadableMessages: this.#encryption?.missed ?? 0,
     };
   }
 
@@ -170,6 +204,22 @@ export class Session {
    * @param {DataPacketInit[]} packets
    */
   deliver(id, packets) {
+    if (this.#encryption) throw new Error("an end-to-end encrypted meeting sends no message in the clear");
+    this.#enqueue(id, packets);
+  }
+
+  /**
+   * Like deliver, for a chat message in an end-to-end encrypted meeting. It also waits for a key.
+   * @param {string} id
+   * @param {string} text
+   */
+  deliverSealed(id, text) { this.#encryption?.write(id, text); }
+
+  /**
+   * @param {string} id
+   * @param {DataPacketInit[]} packets
+   */
+  #enqueue(id, packets) {
     this.#outbox.add(id, packets);
     this.#flush();
   }
@@ -198,6 +248,7 @@ export class Session {
     this.#peers?.cancelGrace();
     this.data.hold();
     this.publications.hold(true);
+    this.#informEncryption();
     this.on.changed();
     try {
       const resumed = resume && this.#peers && !this.publications.pending && await this.#resume(this.#peers);
@@ -212,6 +263,7 @@ export class Session {
     this.begun = true;
     this.recovering = this.#moving = false;
     this.#watchdog ??= new Watchdog(this);
+    this.#informEncryption();
     this.#flush();
     this.on.changed();
   }
@@ -293,18 +345,23 @@ export class Session {
     this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
     this.data.reset();
     this.#outbox.rejoined();
+    this.#informEncryption();
     this.on.changed(); // lets the owner apply the permissions before anything is published
 
     const peers = this.#peers = new PeerPair(join.iceServers, performance.now() - start, {
       send: (request) => this.send(request),
       data: (bytes, reliable) => this.data.receive(bytes, reliable),
-      writable: () => this.#flush(),
+      writable: () => {
+        this.#informEncryption();
+        this.#flush();
+      },
       lost: (rejoin) => this.#lost(rejoin),
       tracks: (tracks) => {
         this.media = tracks;
+        this.#informEncryption();
         this.on.changed();
       },
-    });
+    }, this.#encryption);
     this.data.attach(peers.publisher.reliable);
     this.publications.attach(peers.publisher, join.enabledPublishCodecs.map(({ mime }) => mime));
     socket.keepAlive(join.pingInterval, join.pingTimeout);
@@ -380,7 +437,8 @@ export class Session {
   /** @param {SignalResponse} message one that changes the Room */
   #receiveChange({ update, roomUpdate, speakersChanged, connectionQuality, streamStateUpdate }) {
     if (update) {
-      const { joined, left } = this.roster.update(update.participants);
+      const { joined, left, departures } = this.roster.update(update.participants);
+      for (const { identity, removed } of departures) this.#encryption?.departed(identity, removed);
       return this.#rosterChanged(joined, left);
     }
     if (roomUpdate) {
@@ -406,6 +464,7 @@ export class Session {
   #rosterChanged(joined, left) {
     const { roster } = this;
     if (inAudience(roster.self)) roster.short = true;
+    this.#informEncryption();
     if (!maySendData(roster.self)) this.#outbox.forbid();
     this.send(...this.subscriptions.hear(roster.remoteTracks(), performance.now() < this.#gatheredAt));
     this.on.changed();
@@ -451,5 +510,6 @@ export class Session {
     this.#watchdog?.stop();
     this.#peers?.failAttempt(new Refused("left", String(Reason.CLIENT_INITIATED)));
     this.#disconnect();
+    this.#encryption?.close();
   }
 }

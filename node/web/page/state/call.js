@@ -1,6 +1,7 @@
 // @ts-check
 // The state of a call, and the pure step that changes it. Each part has a module with its type and its transitions.
 import { initialChat, reconcileChat } from "./chat.js";
+import { initialKeys, reconcileKeys } from "./encryption.js";
 import { announceHands } from "./hands.js";
 import { initialNotices, reconcileNotices } from "./notices.js";
 import { initialPeople, reconcilePeople } from "./people.js";
@@ -33,6 +34,7 @@ import { reconcileSizes } from "./videosizes.js";
  * @property {{lowering: boolean, floorGivenAt: number}} floor lowering is set while the user's last request was to
  *   lower their hand
  * @property {import("./chat.js").Chat} chat
+ * @property {import("./encryption.js").Keys} keys
  * @property {import("./notices.js").Notices} notices
  * @property {import("./problems.js").Problems} problems
  * @property {import("./people.js").People} people
@@ -65,6 +67,7 @@ import { reconcileSizes } from "./videosizes.js";
  *
  * @typedef {{type: "device", event: import("./model/model.js").Event}
  *   | {type: "deliver", id: string, packets: object[]}
+ *   | {type: "deliverSealed", id: string, text: string}
  *   | {type: "attributes", attributes: Record<string, string>}
  *   | {type: "watch" | "listAll" | "takeAudio" | "chime" | "resumeSubtitles"}
  *   | {type: "cue", name: Cue}
@@ -89,7 +92,7 @@ export const initialCall = (start) => ({
   panel: "", cameraMenuOpen: false, floor: { lowering: false, floorGivenAt: -Infinity }, links: new Map(),
   chat: initialChat(), notices: initialNotices(), problems: initialProblems(), people: initialPeople(),
   stage: initialStage(), reactions: initialReactions(), subtitles: initialSubtitles(),
-  spokenLanguage: initialSpokenLanguage(), roomMicrophone: initialRoomMicrophone(),
+  spokenLanguage: initialSpokenLanguage(), roomMicrophone: initialRoomMicrophone(), keys: initialKeys(),
 });
 
 /**
@@ -100,7 +103,7 @@ export const initialCall = (start) => ({
 const RECONCILERS = [
   reconcileChat, announcePrivacy, reconcileSubtitles, reconcileSpokenLanguage, reconcileRoomMicrophone, reconcileStage,
   reconcileSizes, reconcilePeople, announceHands, announcePresenter, announceUnseenCamera, reconcileReactions,
-  reconcileNotices,
+  reconcileKeys, reconcileNotices,
 ];
 
 /**

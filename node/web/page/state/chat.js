@@ -89,7 +89,8 @@ export function sendDraft(state, id) {
     key: keyOf({ id, from }), id, from, name: self.shortName, marks: marksOf(self), text, timestamp, edited: false,
     mine: true, delivery: "pending",
   });
-  emit(state, { type: "deliver", id, packets: write(text, id, timestamp) });
+  if (state.room.keys) emit(state, { type: "deliverSealed", id, text });
+  else emit(state, { type: "deliver", id, packets: write(text, id, timestamp) });
 }
 
 /**
@@ -154,7 +155,8 @@ export function addAnnouncement(state, announcement) {
   const { messages } = state.chat, key = keyOf({ id: announcement.id, from: "" });
   if (messages.some((message) => message.key === key)) return;
   const later = messages.findIndex(({ timestamp }) => timestamp > announcement.timestamp);
-  const message = { ...announcement, key, from: "", edited: false, mine: false };
+  const marks = state.room.keys ? `${announcement.marks} · ${t("markNotEncrypted")}` : announcement.marks;
+  const message = { ...announcement, marks, key, from: "", edited: false, mine: false };
   insert(state, { ...message, delivery: "" }, later < 0 ? undefined : later);
 }
 

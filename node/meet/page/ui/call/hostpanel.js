@@ -26,7 +26,7 @@ export const hostToggle = () => toolButton("shield", t("hostButton"), {
  * @param {Moderation} moderation
  */
 export function hostPanel(moderation) {
-  const { controls, context: { session } } = moderation, { feedback } = controls;
+  const { controls, context: { session, client: { encrypted } } } = moderation, { feedback } = controls;
   const { recording, stream } = moderation;
   const props = {
     id: "host", popover: "auto", role: "dialog", onfocusout: foldBehindFocus, onbeforetoggle: returnFocus, ...FALLBACK,
@@ -41,18 +41,20 @@ export function hostPanel(moderation) {
         })),
       box("stack tight",
         feedbackArea(feedback),
-        actionButton(feedback, t(recording ? "stopRecording" : "startRecording"),
-          { id: "record", class: recording ? "tonal destructive" : "tonal", icon: "recorder" },
-          () => moderation.toggleRecording()),
-        hint(t("recordHint")),
-        streamControl(moderation),
+        encrypted ? hint(t("error_encrypted")) : [
+          actionButton(feedback, t(recording ? "stopRecording" : "startRecording"),
+            { id: "record", class: recording ? "tonal destructive" : "tonal", icon: "recorder" },
+            () => moderation.toggleRecording()),
+          hint(t("recordHint")),
+          streamControl(moderation),
+        ],
         box("group",
           toggle(controls, "lock", "lock"),
           toggle(controls, "allow-screen", "screenForAll"),
-          toggle(controls, "webinar", "webinar"),
-          toggle(controls, "chat-history", "chatHistory"),
+          !encrypted && [toggle(controls, "webinar", "webinar"), toggle(controls, "chat-history", "chatHistory")],
           menu(controls, "chat-mode", t("chatMode"), chatModes)),
-        !session.subtitles ? hint(t("subtitlesMissing")) : box("group",
+        !encrypted && !session.subtitles && hint(t("subtitlesMissing")),
+        !encrypted && session.subtitles && box("group",
           menu(controls, "spoken-language", t("spokenLanguage"),
             () => languageMenu(session.speech?.languages).map(({ code, name }) => ({ value: code, label: name }))),
           toggle(controls, "subtitles-on", "liveSubtitles"),

@@ -1,5 +1,6 @@
 // @ts-check
 // The side panel of the groups: the planner before they open, and then the board.
+import { clearNotice } from "../../../../web/page/ui/call/encryption.js";
 import { panelToggle, sidePanel } from "../../../../web/page/ui/call/panel.js";
 import { memo } from "../../../../web/page/ui/elements.js";
 import { box, feedbackArea } from "../../../../web/page/ui/widgets.js";
@@ -20,5 +21,6 @@ export function groupsPanel(groups) {
   const { call, feedback, moderates, state } = groups, { planner } = state;
   return sidePanel(call, { id: GROUPS_PANEL }, memo("content", [state, planner?.state, feedback.state, moderates], () =>
     box("scroll activity",
-      feedbackArea(feedback), groups.open && board(groups), planner && plannerForm(groups, planner))));
+      feedbackArea(feedback), clearNotice(call.state, "groupsInClear"),
+      groups.open && board(groups), planner && plannerForm(groups, planner))));
 }

@@ -1,5 +1,6 @@
 // @ts-check
 // The side panel of polls and votes, and the card that leads to it.
+import { clearNotice } from "../../../../web/page/ui/call/encryption.js";
 import { panelToggle, sidePanel } from "../../../../web/page/ui/call/panel.js";
 import { memo } from "../../../../web/page/ui/elements.js";
 import { box, feedbackArea } from "../../../../web/page/ui/widgets.js";
@@ -20,6 +21,7 @@ export function pollsPanel(polls) {
   const inputs = [current, ballots.state, agenda.state, agenda.feedback.state, moderates];
   return sidePanel(call, { id: POLLS_PANEL }, memo("content", inputs, () => box("scroll activity",
     feedbackArea(agenda.feedback),
+    clearNotice(call.state, "pollsInClear"),
     current && currentPoll(polls, current),
     agendaView(agenda, polls))));
 }

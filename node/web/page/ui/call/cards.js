@@ -6,6 +6,7 @@ import { windowChanged } from "../../state/room.js";
 import { h } from "../elements.js";
 import { draw, focus } from "../render.js";
 import { iconButton } from "../widgets.js";
+import { keysCard } from "./encryption.js";
 
 /** @import { Call } from "../../call.js" */
 /** @import { Child, Props } from "../elements.js" */
@@ -37,7 +38,7 @@ export const keepsPlace = (shown) => (/** @type {HTMLElement} */ { style }) => {
 };
 
 /** @param {Call} call */
-export const ownCards = (call) => [silenceCard(call), problemsCard(call)];
+export const ownCards = (call) => [silenceCard(call), problemsCard(call), keysCard(call)];
 
 /** @param {CallParts} parts */
 export const featureCards = ({ cards = [] }) => cards.flatMap((card) => card || []);

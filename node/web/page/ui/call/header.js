@@ -13,6 +13,7 @@ import { fold } from "../popovers.js";
 import { focus } from "../render.js";
 import { heading, icon, iconButton, toolButton } from "../widgets.js";
 import { keepsPlace } from "./cards.js";
+import { encryptionIndicator } from "./encryption.js";
 import { menu, titleBar } from "./menus.js";
 import { qualityBars } from "./tile.js";
 
@@ -82,6 +83,7 @@ export function indicatorsOf(state) {
   const { room, meeting } = state, camera = cameraOnUnseen(state) ? t("cameraStillOn") : "";
   const { recording, transcribing, trouble } = noticesOf(state);
   return [
+    encryptionIndicator(state),
     { id: "recording", symbol: "recorder", sentence: recording, label: t(meeting.streamed ? "live" : "recordingTab") },
     { id: "transcribing", symbol: "subtitles", sentence: transcribing, label: t("transcribingShort") },
     { id: "camera-on", symbol: "cam", sentence: camera, label: t("cameraStillOnShort") },

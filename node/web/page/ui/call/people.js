@@ -12,6 +12,7 @@ import { avatar } from "../avatar.js";
 import { h, memo } from "../elements.js";
 import { focus } from "../render.js";
 import { box, hint, icon, iconButton } from "../widgets.js";
+import { keyMarkOf, keysSection } from "./encryption.js";
 import { panelToggle, sidePanel } from "./panel.js";
 
 /** @import { Call } from "../../call.js" */
@@ -43,6 +44,7 @@ export function peoplePanel(call, parts) {
   return sidePanel(call, { id: "people", closeLabel: t("closePeople") },
     h("div", { class: "scroll", "data-focus-fallback": "people-search" },
       h("div", { id: "people-extra" }, parts.people),
+      panel === "people" && keysSection(call),
       h("input", {
         id: "people-search", role: "searchbox", autocomplete: "off", spellcheck: "false", maxlength: QUERY_LIMIT,
         "aria-label": t("searchPeople"), placeholder: t("searchPeople"), value: query,
@@ -65,7 +67,8 @@ function list(call, name) {
     h("ul", { id, role: "list", hidden: !members.length, "aria-labelledby": split ? `${id}-title` : "people-title" },
       members.map((participant) => {
         const actions = actionsFor(call, participant), expanded = call.state.people.expanded === participant.identity;
-        const inputs = [participant, expanded, ...actions.map(({ label }) => label)];
+        const key = keyMarkOf(call.state, participant.identity);
+        const inputs = [participant, expanded, key, ...actions.map(({ label }) => label)];
         return memo(participant.identity, inputs, () => row(call, participant, actions, expanded));
       })),
   ];
@@ -92,8 +95,12 @@ function row(call, participant, actions, expanded) {
   const { identity, sid, name, shortName, hand, speaking } = participant, toggleID = `actions-${sid}`;
   const muted = microphoneOff(participant) && !onlyListens(participant);
   const mine = identity === call.state.room.self.identity;
-  const marks = [marksOf(participant), hasRoomMicrophone(participant) && t("markRoomMicrophone")].filter(Boolean);
-  const facts = [hand && t("handRaised"), muted && t("micOff")].filter(Boolean).map((fact) => `, ${fact}`);
+  const key = keyMarkOf(call.state, identity), keyed = key === "hasKey" || key === "keyHolder";
+  const marks = [
+    marksOf(participant), hasRoomMicrophone(participant) && t("markRoomMicrophone"), key && key !== "hasKey" && t(key),
+  ].filter(Boolean);
+  const facts = [hand && t("handRaised"), muted && t("micOff"), key === "hasKey" && t(key)]
+    .filter(Boolean).map((fact) => `, ${fact}`);
   const others = actions.filter(({ direct }) => !direct);
   /** @param {Action} action */
   const button = ({ label, danger, direct }) => h("button", {
@@ -111,6 +118,7 @@ function row(call, participant, actions, expanded) {
     h("p", {},
       h("span", { class: "who" }, captionOf(shortName, { mine })), " ",
       h("span", { class: "mark" }, marks.join(" · ")), h("span", { class: "quiet" }, facts.join(""))),
+    key && h("span", { class: ["keyed", !keyed && "missing"], title: t(key) }, icon(keyed ? "padlock" : "warning")),
     h("span", { class: "raised", hidden: !hand }, icon("hand")),
     h("span", { class: "silent", hidden: !muted }, icon("mic-off")),
     h("span", { class: "direct" }, actions.filter(({ direct }) => direct).map(button)),

@@ -13,6 +13,7 @@ import { toggleView } from "../../state/stage.js";
 import { h, memo } from "../elements.js";
 import { toolButton } from "../widgets.js";
 import { chatToggle } from "./chat.js";
+import { codeToggle } from "./encryption.js";
 import { canFloat } from "./floating.js";
 import { buttonMenu, openSettings } from "./menus.js";
 import { networkToggle } from "./network.js";
@@ -128,6 +129,7 @@ function moreButtons(call, parts) {
       id: "floating", hidden: !canFloat(), onclick: () => call.attempt(() => call.floating.toggle()),
     }),
     h("div", { id: "more-extra" }, parts.more),
+    codeToggle(call),
     transcriptToggle(call),
     networkToggle(call),
     toolButton("devices", t("openDevices"), { id: "devices-open", onclick: openSettings }),
