@@ -96,7 +96,7 @@ async function measureJoins(ctx) {
   }
   const describe = ({ concealed, samples, freezes, keyframeRequests }) =>
     `${((100 * concealed) / samples).toFixed(2)}% concealed, ${freezes} freezes, ${keyframeRequests} keyframe requests`;
-  ctx.report.figure("encryption: from Join to the first sound, ms", `${delays.true} against ${delays.false}`);
+  ctx.report.figure("encryption: from Join to the first audio, ms", `${delays.true} against ${delays.false}`);
   ctx.report.figure("encryption: through 10 changes of key",
     `${describe(quality.true)} against ${describe(quality.false)}`);
   assert(median(delays.true) - median(delays.false) <= NEWCOMER_LIMIT, "a newcomer waits too long");

@@ -92,7 +92,7 @@ func parseAttendee(id string) (rights.Attendee, error) {
 	return a, nil
 }
 
-// add opens one more group. Its number, from 1, makes a retry harmless.
+// add opens one more group. The request names the new group's number, from 1, so a retry does not open a second one.
 func (s *Service) add(c *webapi.Call) (any, error) {
 	var q struct {
 		Name   string

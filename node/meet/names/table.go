@@ -40,7 +40,7 @@ func isHeading(cell string, known []string) bool {
 	return slices.Contains(known, Key(cell)) || isOfMember
 }
 
-// tableOf returns false if the lines are not a table, so that each can list several people.
+// tableOf parses pasted lines as a table. If they are not one, it returns false, and a line can list several people.
 func tableOf(lines []string) (table, bool) {
 	for _, separator := range "\t;," {
 		var t table
@@ -164,7 +164,8 @@ func (t *table) textColumns() (columns []int) {
 	return columns
 }
 
-// guessNames takes the first column of text, and also the second if the first has single words.
+// guessNames chooses the name columns of a table without a header: the first text column, and also the second if the
+// first has single words.
 func (t *table) guessNames() {
 	t.names = t.textColumns()
 	if len(t.names) > 0 && t.mostly(t.names[0], isFullName) {

@@ -14,7 +14,7 @@ const (
 	Abstain
 )
 
-// Attendance has the figures of one vote.
+// Attendance counts the council's members by their status at one vote.
 type Attendance struct {
 	Members       int `json:"members"`
 	Present       int `json:"present"`
