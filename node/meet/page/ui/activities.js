@@ -1,11 +1,11 @@
 // @ts-check
 // The screen on which hosts prepare members, groups and polls, and get the results.
 import { t } from "../../../web/page/i18n.js";
+import { saveFile } from "../../../web/page/ui/download.js";
 import { actionButton, box, feedbackArea, heading, hint } from "../../../web/page/ui/widgets.js";
 import { GroupPlan } from "../state/groups/plan.js";
 import { PollArchive } from "../state/polls/archive.js";
 import { councilCard } from "./council/card.js";
-import { saveFile } from "./download.js";
 import { planCard } from "./groups/plancard.js";
 import { hostScreen } from "./hostscreen.js";
 import { agendaView } from "./polls/agenda.js";

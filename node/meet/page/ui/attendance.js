@@ -2,8 +2,8 @@
 // The hosts' card for the attendance list.
 import { t } from "../../../web/page/i18n.js";
 import { confirmed } from "../../../web/page/ui/dialogs.js";
+import { saveFile } from "../../../web/page/ui/download.js";
 import { actionButton, box, heading } from "../../../web/page/ui/widgets.js";
-import { saveFile } from "./download.js";
 
 /** @param {import("../state/recordings.js").Recordings} recordings */
 export function attendanceCard(recordings) {

@@ -2,12 +2,12 @@
 // One recording, transcript or set of minutes, with its player or text, and a host's buttons.
 import { t } from "../../../web/page/i18n.js";
 import { confirmed } from "../../../web/page/ui/dialogs.js";
+import { saveFile } from "../../../web/page/ui/download.js";
 import { h, memo } from "../../../web/page/ui/elements.js";
 import { actionButton, box, feedbackArea, heading, hint, icon } from "../../../web/page/ui/widgets.js";
 import { nameOfFile } from "../state/filecard.js";
 import { formatDate, formatDuration, formatSize } from "../state/format.js";
 import { gapText } from "../state/missingmedia.js";
-import { saveFile } from "./download.js";
 import { editMinutes } from "./minuteseditor.js";
 import { player } from "./player.js";
 import { readers } from "./readers.js";

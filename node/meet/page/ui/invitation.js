@@ -3,11 +3,11 @@
 import { t } from "../../../web/page/i18n.js";
 import { Feedback } from "../../../web/page/state/feedback.js";
 import { openDialog } from "../../../web/page/ui/dialogs.js";
+import { saveFile } from "../../../web/page/ui/download.js";
 import { h } from "../../../web/page/ui/elements.js";
 import { actionButton, box, button, feedbackArea, field, hint, icon } from "../../../web/page/ui/widgets.js";
 import { copy } from "../state/clipboard.js";
 import { calendarFile, formatPIN, invitationText, invitationURL } from "../state/invitation.js";
-import { saveFile } from "./download.js";
 import { scheduleLines } from "./schedule.js";
 
 /** @import { Meeting, MeetingClient } from "../client/api.js" */
