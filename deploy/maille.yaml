@@ -498,6 +498,9 @@ meetings:
   # RTMP servers to which hosts may stream their meeting, each as its URL without a stream key.
   # Empty disables streaming by hosts.
   # stream_servers: rtmps://live.example.org/app
+  # Size limit of a file in the chat, in MB (1,000,000 bytes), at most 100. 0 disables files.
+  # Nodes keep them encrypted in data_dir until the meeting ends. maille dev allows 25.
+  chat_file_mb: 0
 
   # Sign-in by OpenID Connect.
   oidc:
@@ -546,6 +549,9 @@ meetings:
     # logo: /etc/maille/logo.svg
     # Colour of buttons and links, in quotes. It is darkened or lightened until text is readable.
     # color: "#006a4e"
+    # Up to 12 JPEG, PNG or WebP files of at most 5 MB, offered as virtual backgrounds under
+    # their file names. Every node needs a copy.
+    # backgrounds: [/etc/maille/Library.jpg]
     # Link to your help desk.
     # help_url: mailto:help@example.org
     # Link to your legal notice.

@@ -80,6 +80,7 @@ import words from "./cases/words.mjs";
 import council from "./council/act.mjs";
 import groupMove from "./council/gaps.mjs";
 import encryption from "./encryption/acts.mjs";
+import hybrid from "./hybrid/acts.mjs";
 import effects from "./firstweek/effects.mjs";
 import invitation from "./firstweek/invitation.mjs";
 import jury from "./firstweek/jury.mjs";
@@ -153,6 +154,7 @@ const after = [
   ...council,
   groupMove,
   ...encryption,
+  ...hybrid,
   { name: "alerts", cases: alerts },
   { name: "sdk", cases: sdk },
 ];

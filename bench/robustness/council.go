@@ -177,7 +177,8 @@ func (r *run) observeCouncil(node string, entries map[string]string) {
 	entries["vote"], entries["turnout"] = result.State, fmt.Sprint(result.Turnout)
 	entries["cancellation"] = result.Cancellation
 	for _, voter := range result.Roll {
-		switch key := "voter/" + strings.TrimSuffix(voter.Name, " (guest)"); {
+		user, _, _ := strings.Cut(voter.Name, " ")
+		switch key := "voter/" + user; {
 		case voter.Choice != nil:
 			entries[key] = fmt.Sprint(*voter.Choice)
 		case voter.Voted:

@@ -17,10 +17,10 @@ var (
 	exemptInSchedules = shares{history.Acknowledged: 8.3, history.Delivery: 10.4, history.Sessions: 31}
 	// Single servers and meetings that open without a quorum meet more double faults.
 	exemptInServiceSeeds = shares{
-		history.Acknowledged: 6, history.ChatHistory: 5, history.Delivery: 6, history.Sessions: 12,
+		history.Acknowledged: 6, history.ChatHistory: 5, history.Delivery: 6, history.Names: 1, history.Sessions: 12,
 	}
-	// Each move ends a session, whose node may be lost later.
-	exemptInCouncilSeeds = shares{history.Acknowledged: 6, history.Delivery: 7, history.Sessions: 24}
+	// Each move ends a session, whose node may be lost later. A companion stays behind when a sender moves.
+	exemptInCouncilSeeds = shares{history.Acknowledged: 6, history.Delivery: 9, history.Names: 1, history.Sessions: 24}
 	// A thawed node can only estimate the times of the frames that have waited in its socket.
 	exemptInRecordingSeeds = shares{history.Timeline: 0.5, history.Preserved: 0.2}
 )

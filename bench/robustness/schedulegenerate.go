@@ -108,6 +108,9 @@ func Generate(seed uint64) Schedule {
 	case g.UsesService():
 		g.hosting(first-time.Second, at)
 	}
+	if g.UsesService() {
+		g.hybrid(first-time.Second, at)
+	}
 	return g.sorted()
 }
 

@@ -40,8 +40,10 @@ type reply struct {
 	Recording, Transcript, Webinar                     bool
 	Messages, Shares                                   []struct{ ID string }
 	Interrupted                                        string `json:"interrupted_recording"`
+	PrivateChat                                        bool   `json:"private_chat"`
+	Invited                                            string
 	Waiting                                            []struct{ ID, Name string }
-	Visits                                             []struct{ Attendee string }
+	Visits                                             []listedVisit
 	Groups                                             []struct{ ID string }
 	People                                             []struct{ ID string }
 	vote
@@ -114,7 +116,7 @@ func (r *run) moderate(s Step) bool {
 	}
 	v, _ := r.view(s.Target)
 	e := history.Event{Kind: history.Call, Since: r.now(), Node: r.balance(r.random(s), "").Name(), Room: r.room}
-	on := !slices.Contains([]Op{StopRecording, StopTranscript, StopWebinar, Unshare}, s.Op)
+	on := !slices.Contains([]Op{StopRecording, StopTranscript, StopWebinar, Unshare, ForbidPrivateChat}, s.Op)
 	route := ""
 	switch s.Op {
 	case HostMute:
@@ -134,13 +136,15 @@ func (r *run) moderate(s Step) bool {
 		route, e.Key = "transcription", history.Transcript
 	case Webinar, StopWebinar:
 		route, e.Key = "webinar", history.Webinar
+	case AllowPrivateChat, ForbidPrivateChat:
+		route, e.Key = "chat/private", history.PrivateChat
 	case Share, Unshare:
 		e.Key = history.Shared
 	case KeepMessage:
 		r.steps.Go(func() { r.writeChat(s) })
 		return true
 	default:
-		return r.chair(s)
+		return r.attend(s) || r.chair(s)
 	}
 	if e.Key != "" {
 		e.Name, e.Value = history.Toggle, fmt.Sprint(on)
@@ -180,6 +184,7 @@ func (r *run) observeService(node string) history.Event {
 	e.Entries = map[string]string{
 		history.Recording: fmt.Sprint(notices.Recording), history.Transcript: fmt.Sprint(notices.Transcript), history.Locked: fmt.Sprint(e.Reason == "locked"),
 		history.Webinar: fmt.Sprint(state.Webinar), history.Shared: fmt.Sprint(len(listing.Shares) > 0),
+		history.PrivateChat: fmt.Sprint(state.PrivateChat),
 	}
 	for _, m := range r.request(node, newcomer, "GET chat", nil).Messages { // a host who has left gets no later ones
 		e.Entries["message/"+m.ID] = "kept"
@@ -191,8 +196,8 @@ func (r *run) observeService(node string) history.Event {
 	}
 	visits := ask("attendance").Visits
 	for name, u := range r.users {
-		listed := slices.ContainsFunc(visits, func(v struct{ Attendee string }) bool { return strings.HasPrefix(u.identity, v.Attendee+"-") })
-		e.Entries["listed/"+u.identity] = fmt.Sprint(listed)
+		names := listedNames(visits, u.identity)
+		e.Entries["listed/"+u.identity], e.Entries["names/"+u.identity] = fmt.Sprint(names != ""), names
 		e.Entries["user/"+u.identity] = verdict(name)
 	}
 	if r.HoldsCouncil() {

@@ -9,13 +9,14 @@ import (
 
 // Brand adapts the pages of the meeting service to an organisation.
 type Brand struct {
-	Name             string `yaml:"name"`
-	Logo             string `yaml:"logo"`
-	Color            string `yaml:"color"`
-	HelpURL          string `yaml:"help_url"`
-	LegalURL         string `yaml:"legal_url"`
-	PrivacyURL       string `yaml:"privacy_url"`
-	AccessibilityURL string `yaml:"accessibility_url"`
+	Name             string   `yaml:"name"`
+	Logo             string   `yaml:"logo"`
+	Color            string   `yaml:"color"`
+	Backgrounds      []string `yaml:"backgrounds"`
+	HelpURL          string   `yaml:"help_url"`
+	LegalURL         string   `yaml:"legal_url"`
+	PrivacyURL       string   `yaml:"privacy_url"`
+	AccessibilityURL string   `yaml:"accessibility_url"`
 }
 
 var brandFields = []Field{
@@ -30,6 +31,12 @@ var brandFields = []Field{
 	{
 		Key: "meetings.brand.color", Example: `"#006a4e"`, ptr: func(c *Config) any { return &c.Meetings.Brand.Color },
 		Doc: "Colour of buttons and links, in quotes. It is darkened or lightened until text is readable.",
+	},
+	{
+		Key: "meetings.brand.backgrounds", Example: "[/etc/maille/Library.jpg]",
+		ptr: func(c *Config) any { return &c.Meetings.Brand.Backgrounds },
+		Doc: "Up to 12 JPEG, PNG or WebP files of at most 5 MB, offered as virtual backgrounds under\n" +
+			"their file names. Every node needs a copy.",
 	},
 	{
 		Key: "meetings.brand.help_url", Example: "mailto:help@example.org", ptr: func(c *Config) any { return &c.Meetings.Brand.HelpURL },
@@ -59,9 +66,13 @@ func (b Brand) Links() (links [][2]string) {
 	return links
 }
 
+// maxBackgrounds keeps the page's list short, which loads all of them.
+const maxBackgrounds = 12
+
 var (
-	hexColor  = regexp.MustCompile(`^#[0-9a-fA-F]{6}$`)
-	imageFile = regexp.MustCompile(`(?i)\.(svg|png|jpe?g|webp)$`)
+	hexColor   = regexp.MustCompile(`^#[0-9a-fA-F]{6}$`)
+	imageFile  = regexp.MustCompile(`(?i)\.(svg|png|jpe?g|webp)$`)
+	rasterFile = regexp.MustCompile(`(?i)\.(png|jpe?g|webp)$`)
 )
 
 func (v *validation) brand(b Brand) {
@@ -70,6 +81,15 @@ func (v *validation) brand(b Brand) {
 	}
 	if b.Logo != "" && (!imageFile.MatchString(b.Logo) || strings.Contains(b.Logo, "://")) {
 		v.invalid("meetings.brand.logo", "must be the path of a .svg, .png, .jpg or .webp file")
+	}
+	if len(b.Backgrounds) > maxBackgrounds {
+		v.invalid("meetings.brand.backgrounds",
+			"must list at most %d files, not %d", maxBackgrounds, len(b.Backgrounds))
+	}
+	for i, file := range b.Backgrounds {
+		if !rasterFile.MatchString(file) || strings.Contains(file, "://") {
+			v.invalid("meetings.brand.backgrounds", "entry %d must be the path of a .png, .jpg or .webp file", i+1)
+		}
 	}
 	for _, link := range b.Links() {
 		if u, err := url.Parse(link[1]); err != nil || !slices.Contains([]string{"https", "http", "mailto", "tel"}, u.Scheme) {

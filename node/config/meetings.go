@@ -16,6 +16,7 @@ type Meetings struct {
 	ExpiryDays             uint32   `yaml:"expiry_days"`
 	RecordingRetentionDays uint32   `yaml:"recording_retention_days"`
 	StreamServers          []string `yaml:"stream_servers"`
+	ChatFileMB             uint32   `yaml:"chat_file_mb"`
 	OIDC                   OIDC     `yaml:"oidc"`
 	Brand                  Brand    `yaml:"brand"`
 }
@@ -28,7 +29,19 @@ func (c Config) MeetingsURL() string {
 // On reports whether the node offers the meeting service.
 func (m Meetings) On() bool { return m.Enabled || m.OIDC.Issuer != "" }
 
+// ChatFileBytes returns the size limit of a file in a meeting's chat, or 0 if files are off.
+func (c *Config) ChatFileBytes() int64 {
+	mb := c.Meetings.ChatFileMB
+	if _, isSet := c.origin["meetings.chat_file_mb"]; c.Dev && !isSet {
+		mb = cmp.Or(mb, devChatFileMB)
+	}
+	return int64(mb) * 1_000_000
+}
+
 const (
+	// maxChatFileMB is what a phone's browser can encrypt in memory.
+	maxChatFileMB = 100
+	devChatFileMB = 25
 	// maxMeetingsPerUser keeps the store entry that holds a user's meetings small.
 	maxMeetingsPerUser = 200
 	// maxMeetingDays and maxSignInS catch a value in the wrong unit.
@@ -69,6 +82,11 @@ var meetingsFields = []Field{
 		Doc: "RTMP servers to which hosts may stream their meeting, each as its URL without a stream key.\n" +
 			"Empty disables streaming by hosts.",
 	},
+	{
+		Key: "meetings.chat_file_mb", Example: "25", ptr: func(c *Config) any { return &c.Meetings.ChatFileMB },
+		Doc: "Size limit of a file in the chat, in MB (1,000,000 bytes), at most 100. 0 disables files.\n" +
+			"Nodes keep them encrypted in data_dir until the meeting ends. maille dev allows 25.",
+	},
 }
 
 // internationalNumber matches an E.164 number, whose digits may be grouped.
@@ -92,6 +110,9 @@ func (v *validation) meetings() {
 		if !isStreamServer(server) { // the message omits the value, which may have a stream key
 			v.invalid("meetings.stream_servers", "entry %d must have the form rtmps://HOST/APP or rtmp://HOST/APP", i+1)
 		}
+	}
+	if m.ChatFileMB > maxChatFileMB {
+		v.invalid("meetings.chat_file_mb", "%d must be at most %d", m.ChatFileMB, maxChatFileMB)
 	}
 	v.brand(m.Brand)
 	if m.OIDC.Issuer != "" {

@@ -11,6 +11,10 @@ func TestMeetingsValidation(t *testing.T) {
 		`enabled: true, url: "https://meet.example.org/", dial_in_number: "+33 1 99 00 12 34"`: "",
 		`enabled: true, url: "https://example.org/meet"`:                                       "url",
 		`enabled: true, dial_in_number: "0199001234"`:                                          "dial_in_number",
+		`enabled: true, chat_file_mb: 100, brand: {backgrounds: [a.JPG, b.webp]}`:              "",
+		`enabled: true, chat_file_mb: 101`:                                                     "chat_file_mb",
+		`enabled: true, brand: {backgrounds: [a.svg]}`:                                         "brand.backgrounds",
+		`enabled: true, brand: {backgrounds: [` + strings.Repeat("a.png, ", 13) + `]}`:         "brand.backgrounds",
 		`enabled: true, expiry_days: 0`:                                                        "expiry_days",
 		`oidc: {` + client + `issuer: "http://127.0.0.1:9000", creator_claims: [a=b]}`:         "",
 		`oidc: {` + client + `issuer: "http://id.example.org", creator_claims: [a=b]}`:         "oidc.issuer",
@@ -24,6 +28,16 @@ func TestMeetingsValidation(t *testing.T) {
 		v := &validation{c: c}
 		if v.meetings(); len(v.errs) != min(1, len(wrong)) || wrong != "" && !strings.Contains(v.errs[0].Error(), "meetings."+wrong) {
 			t.Errorf("%s: %v", text, v.errs)
+		}
+	}
+}
+
+func TestDevAllowsChatFilesUnlessTheyAreTurnedOff(t *testing.T) {
+	for text, want := range map[string]int64{"": 25_000_000, "chat_file_mb: 0": 0, "chat_file_mb: 3": 3_000_000} {
+		c, err := Parse("node.yaml", []byte("meetings: {"+text+"}"))
+		c.Dev = true
+		if err != nil || c.ChatFileBytes() != want {
+			t.Errorf("%q: %d bytes, %v; want %d", text, c.ChatFileBytes(), err, want)
 		}
 	}
 }

@@ -7,11 +7,15 @@ import (
 
 // paths returns the settings that are file or directory paths.
 func (c *Config) paths() []*string {
-	return []*string{
+	paths := []*string{
 		&c.DataDir, &c.CertsDir, &c.HTTPS.Cert, &c.HTTPS.Key, &c.TURN.Cert, &c.TURN.Key, &c.Audit.Dir, &c.Record.Dir,
 		&c.SIP.Cert, &c.SIP.Key, &c.SIP.Sentences, &c.Meetings.Brand.Logo, &c.Transcribe.EngineDir,
 		&c.Transcribe.Minutes.ModelDir,
 	}
+	for i := range c.Meetings.Brand.Backgrounds {
+		paths = append(paths, &c.Meetings.Brand.Backgrounds[i])
+	}
+	return paths
 }
 
 // MakePathsAbsolute resolves relative paths against the working directory, for a configuration that is saved elsewhere.

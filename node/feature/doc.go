@@ -7,7 +7,7 @@
 //   - Agent workers and webhook events change too often for Raft, and use a cluster.Channel.
 //   - Transcripts and files must stay in their regions, and copy themselves.
 //   - Rooms exchange their participants over the links.
-//   - The key of a secret vote must be in no snapshot.
+//   - The key of a secret vote must be in no snapshot, nor must the files of a meeting's chat, which copy themselves.
 //   - Recordings, transcripts and agents have their own takeover, for the reasons in their package comments.
 //
 // Only node/store/legacy speaks store format 1.

@@ -120,6 +120,7 @@ func (s *Service) applicationView(m *meetpb.Meeting) map[string]any {
 		"dial_in": v.DialIn, "created": v.Created, "expires": v.Expires, "schedule": v.Schedule,
 		"owner": s.users.Get(m.Owner).GetEmail(), "organisers": organisers, "encrypted": v.Encrypted,
 		"webinar": v.Webinar, "screen_share": v.ScreenShare, "chat_history": v.ChatHistory, "chat": v.Chat,
+		"private_chat": v.PrivateChat,
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	adminpb "maille/proto/admin"
 )
 
-// Branding gives the pages an organisation's name, logo, colour and links.
+// Branding gives the pages an organisation's name, logo, colour, links and backgrounds (backgrounds.go).
 
 const logoPath = "/m/logo"
 
@@ -22,11 +22,13 @@ type brandView struct {
 	Light string      `json:"light,omitempty"` // the accent colour of that scheme
 	Dark  string      `json:"dark,omitempty"`
 	Links [][2]string `json:"links,omitempty"`
+
+	Backgrounds []backgroundView `json:"backgrounds,omitempty"`
 }
 
 // brandViewOf takes a validated configuration.
 func brandViewOf(b config.Brand) brandView {
-	v := brandView{Name: b.Name, Links: b.Links()}
+	v := brandView{Name: b.Name, Links: b.Links(), Backgrounds: backgroundViewsOf(b.Backgrounds)}
 	if b.Logo != "" {
 		v.Logo = logoPath
 	}
@@ -57,5 +59,24 @@ func serveLogo(d feature.Deps) {
 		}
 		_ = f.Close()
 		return nil
+	})
+}
+
+// serveBackgrounds registers the route of the backgrounds.
+func serveBackgrounds(d feature.Deps) {
+	files := func() []string { return d.Config.Current().Meetings.Brand.Backgrounds }
+	d.HTTP.HandleFunc("GET "+BackgroundsPath+"{index}", func(w http.ResponseWriter, r *http.Request) {
+		serveBackground(w, r, files())
+	})
+	d.Problems(func() (problems []*adminpb.Problem) {
+		for _, file := range files() {
+			if _, err := checkBackground(file); err != nil {
+				problems = append(problems, &adminpb.Problem{
+					Node: d.Config.Name, Text: "a background is not offered: " + err.Error(),
+					Next: "correct meetings.brand.backgrounds, or copy the image to this node",
+				})
+			}
+		}
+		return problems
 	})
 }

@@ -7,6 +7,7 @@
 //   - admission: joins, the waiting room and phone callers
 //   - controls: what hosts do to a running meeting, and its enforcement
 //   - chat: the history of messages
+//   - attachments: the encrypted files of the chat
 //   - groups: breakout rooms; webapi/meetingrooms.go says which rooms a meeting has
 //   - polls: quick polls and formal votes
 //   - council: the members, their proxies and the rules of their votes

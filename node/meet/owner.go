@@ -49,10 +49,14 @@ func (s *Service) session(c *webapi.Call) (any, error) {
 	if subtitles {
 		abilities = s.opts.Transcriber.Abilities()
 	}
-	return map[string]any{
+	session := map[string]any{
 		"provider": provider, "user": user, "may_create": s.mayCreate(c), "subtitles": subtitles, "minutes": minutes,
 		"unverified": unverified, "brand": brandViewOf(cfg.Brand), "speech": abilities,
-	}, nil
+	}
+	if limit := s.api.Deps.Config.Current().ChatFileBytes(); limit > 0 {
+		session["chat_file_bytes"] = limit
+	}
+	return session, nil
 }
 
 // noteUser runs whenever a page loads, which includes the end of a sign-in.

@@ -16,14 +16,15 @@ type presetsView struct {
 	ScreenShare *bool   `json:"screen_share"`
 	ChatHistory *bool   `json:"chat_history"`
 	Chat        *string `json:"chat"`
+	PrivateChat *bool   `json:"private_chat"`
 }
 
-var presetFields = []string{"webinar", "screen_share", "chat_history", "chat"}
+var presetFields = []string{"webinar", "screen_share", "chat_history", "chat", "private_chat"}
 
 func presetsOf(c rights.Controls) presetsView {
 	return presetsView{
 		new(c.InForce(c.Webinar)), new(c.MayShare(rights.Standing{})), new(c.InForce(c.Chat)),
-		new(string(c.ChatMode())),
+		new(string(c.ChatMode())), new(c.AllowsPrivateChat()),
 	}
 }
 
@@ -36,6 +37,7 @@ func requestedPresets(c *webapi.Call) (map[string]bool, error) {
 	out := make(map[string]bool)
 	for subject, on := range map[string]*bool{
 		decisions.AboutWebinar: q.Webinar, decisions.AboutScreens: q.ScreenShare, decisions.AboutChat: q.ChatHistory,
+		decisions.AboutPrivateChat: q.PrivateChat,
 	} {
 		if on != nil {
 			out[subject] = *on

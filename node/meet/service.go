@@ -10,6 +10,7 @@ import (
 	"maille/node/feature"
 	"maille/node/files"
 	"maille/node/meet/admission"
+	"maille/node/meet/attachments"
 	"maille/node/meet/attendance"
 	"maille/node/meet/chat"
 	"maille/node/meet/controls"
@@ -62,15 +63,16 @@ type Service struct {
 	usage *monthlyCounter
 	desk  *helpdesk.Desk
 
-	admission  *admission.Service
-	controls   *controls.Service
-	chat       *chat.Service
-	files      *recordings.Routes
-	attendance *attendance.Service
-	groups     *groups.Service
-	polls      *polls.Service
-	councils   *council.Service
-	streams    *streaming.Service
+	admission   *admission.Service
+	controls    *controls.Service
+	chat        *chat.Service
+	attachments *attachments.Service
+	files       *recordings.Routes
+	attendance  *attendance.Service
+	groups      *groups.Service
+	polls       *polls.Service
+	councils    *council.Service
+	streams     *streaming.Service
 
 	started time.Time
 	ctx     context.Context // canceled by Close
@@ -93,6 +95,7 @@ func New(d feature.Deps, o Options) *Service {
 	s.polls, s.streams = polls.New(s.api, rooms, s.councils), streaming.New(s.api, rooms)
 	s.api.ConfirmUpgrades()
 	s.chat, s.attendance = chat.New(s.api, rooms), attendance.New(s.api, rooms)
+	s.attachments = attachments.New(s.api)
 	s.controls = controls.New(s.api, controls.Options{
 		Rooms: rooms, Transcriber: o.Transcriber, Close: s.closeRooms, Move: s.groups.Move, Occupied: s.occupied,
 	})
@@ -139,6 +142,7 @@ func (s *Service) serve() {
 	s.admission.Serve()
 	s.controls.Serve()
 	s.chat.Serve()
+	s.attachments.Serve()
 	s.files.Serve()
 	s.attendance.Serve()
 	s.groups.Serve()
@@ -146,6 +150,7 @@ func (s *Service) serve() {
 	s.councils.Serve()
 	s.streams.Serve()
 	serveLogo(s.api.Deps)
+	serveBackgrounds(s.api.Deps)
 }
 
 // Admission returns the part that joins ask.
@@ -187,6 +192,8 @@ func (s *Service) Start() {
 	s.api.Deps.Faults.Loop(s.ctx, &s.wg, "meeting controls", func() { s.controls.Enforce(s.ctx, &s.wg) })
 	s.polls.Start(s.ctx, &s.wg)
 	s.repeat("chat expiry", chat.SweepInterval, func(time.Time) { s.chat.Sweep() })
+	s.repeat("attachment expiry", attachments.SweepInterval, func(time.Time) { s.attachments.Sweep() })
+	s.repeat("attachment repair", attachments.RepairInterval, func(time.Time) { s.attachments.Repair(s.ctx) })
 	s.repeat("meeting expiry", directory.PurgeInterval, s.purge)
 	s.repeat("meeting usage", UsageFlushInterval, func(time.Time) {
 		_ = s.usage.Flush() // maille status reports a full quota
@@ -212,5 +219,6 @@ func (s *Service) repeat(name string, interval time.Duration, fn func(now time.T
 func (s *Service) Close() error {
 	s.cancel()
 	s.wg.Wait()
+	s.attachments.Erase()
 	return s.usage.Flush()
 }

@@ -98,6 +98,7 @@ func (s *Service) state(c *webapi.Call) (any, error) {
 		"locked": decided.InForce(decided.Lock), "screen_share": decided.MayShare(rights.Standing{}),
 		"webinar": decided.InForce(decided.Webinar), "chat_history": decided.InForce(decided.Chat),
 		"chat": decided.ChatMode(), "interrupted_recording": recordings.Interrupted(egress),
-		"recording": slices.ContainsFunc(egress, isRecording), "stream": s.streams.Describe(c, egress),
+		"private_chat": decided.AllowsPrivateChat(),
+		"recording":    slices.ContainsFunc(egress, isRecording), "stream": s.streams.Describe(c, egress),
 	}, nil
 }

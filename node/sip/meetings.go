@@ -3,6 +3,7 @@ package sip
 import (
 	"context"
 	"errors"
+	"maps"
 
 	"maille/node/room"
 	"maille/node/sip/registry"
@@ -17,7 +18,7 @@ type Meetings interface {
 	// either on hold, and asks again, or refused. AdmitCaller does not block.
 	AdmitCaller(pin, callID, name string) (rule *livekit.SIPDispatchRuleInfo, hold, known bool)
 	// CheckCaller reports whether a caller was admitted by AdmitCaller, and then whether they must now wait or are
-	// refused. It sets their permissions in p, and does not block.
+	// refused. It sets their permissions and their name in p, and does not block.
 	CheckCaller(room string, p *livekit.ParticipantInfo) (seated, hold, refuse bool)
 	// Crowded reports whether a meeting is so large that callers enter it muted.
 	Crowded(ctx context.Context, room string) bool
@@ -82,7 +83,7 @@ func (v *membership) applyMeeting(ctx context.Context, who *room.Caller) error {
 // sentToWaitingRoom reports whether that is why the room has removed the caller.
 func (v *membership) sentToWaitingRoom() bool {
 	p := &livekit.ParticipantInfo{
-		Attributes: v.participant.Attributes(), Permission: new(livekit.ParticipantPermission),
+		Attributes: maps.Clone(v.participant.Attributes()), Permission: new(livekit.ParticipantPermission),
 	}
 	_, err := v.call.service.checkCaller(v.room, p)
 	return err == errOnHold

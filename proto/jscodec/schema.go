@@ -35,7 +35,7 @@ var used = strings.Fields(`
 	SpeakersChanged StreamStateInfo StreamStateUpdate SubscribedCodec SubscribedQuality SubscribedQualityUpdate
 	SyncState TimedVersion TrackInfo TrackPublishedResponse TrackUnpublishedResponse Transcription TranscriptionSegment
 	TrickleRequest UndecodableVideo UpdateParticipantMetadata UpdateSubscription UpdateTrackSettings UserPacket
-	VideoLayer KeyAdmission KeyEpoch KeyHello KeyMember KeyStamp KeyWelcome SealedChat`)
+	VideoLayer KeyAdmission KeyBox KeyCard KeyEpoch KeyHello KeyMember KeyOffer KeyStamp KeyWelcome SealedChat`)
 
 // enums are those that the page uses, by their names there.
 var enums = map[string]protoreflect.Enum{

@@ -94,6 +94,7 @@ type KeyMessage struct {
 	//	*KeyMessage_Epoch
 	//	*KeyMessage_Welcome
 	//	*KeyMessage_Chat
+	//	*KeyMessage_Card
 	Value         isKeyMessage_Value `protobuf_oneof:"value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -179,6 +180,15 @@ func (x *KeyMessage) GetChat() *SealedChat {
 	return nil
 }
 
+func (x *KeyMessage) GetCard() *KeyCard {
+	if x != nil {
+		if x, ok := x.Value.(*KeyMessage_Card); ok {
+			return x.Card
+		}
+	}
+	return nil
+}
+
 type isKeyMessage_Value interface {
 	isKeyMessage_Value()
 }
@@ -199,6 +209,10 @@ type KeyMessage_Chat struct {
 	Chat *SealedChat `protobuf:"bytes,5,opt,name=chat,proto3,oneof"`
 }
 
+type KeyMessage_Card struct {
+	Card *KeyCard `protobuf:"bytes,6,opt,name=card,proto3,oneof"`
+}
+
 func (*KeyMessage_Hello) isKeyMessage_Value() {}
 
 func (*KeyMessage_Epoch) isKeyMessage_Value() {}
@@ -206,6 +220,8 @@ func (*KeyMessage_Epoch) isKeyMessage_Value() {}
 func (*KeyMessage_Welcome) isKeyMessage_Value() {}
 
 func (*KeyMessage_Chat) isKeyMessage_Value() {}
+
+func (*KeyMessage_Card) isKeyMessage_Value() {}
 
 // The state of a key holder's term.
 type KeyStamp struct {
@@ -649,6 +665,9 @@ type SealedChat struct {
 	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
 	Term          []byte                 `protobuf:"bytes,3,opt,name=term,proto3" json:"term,omitempty"` // with epoch, it keeps a member from repeating the message to later ones
 	Epoch         uint32                 `protobuf:"varint,4,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	File          string                 `protobuf:"bytes,5,opt,name=file,proto3" json:"file,omitempty"` // as in ChatFileAttribute
+	ToHosts       bool                   `protobuf:"varint,6,opt,name=to_hosts,json=toHosts,proto3" json:"to_hosts,omitempty"`
+	Box           *KeyBox                `protobuf:"bytes,7,opt,name=box,proto3" json:"box,omitempty"` // a private message has this instead of text, file and to_hosts
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -711,6 +730,193 @@ func (x *SealedChat) GetEpoch() uint32 {
 	return 0
 }
 
+func (x *SealedChat) GetFile() string {
+	if x != nil {
+		return x.File
+	}
+	return ""
+}
+
+func (x *SealedChat) GetToHosts() bool {
+	if x != nil {
+		return x.ToHosts
+	}
+	return false
+}
+
+func (x *SealedChat) GetBox() *KeyBox {
+	if x != nil {
+		return x.Box
+	}
+	return nil
+}
+
+// Gives another member the public keys for private messages.
+type KeyCard struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Offers        []*KeyOffer            `protobuf:"bytes,1,rep,name=offers,proto3" json:"offers,omitempty"`    // the best first
+	Request       bool                   `protobuf:"varint,2,opt,name=request,proto3" json:"request,omitempty"` // it asks for the receiver's card
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyCard) Reset() {
+	*x = KeyCard{}
+	mi := &file_livekit_keys_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyCard) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyCard) ProtoMessage() {}
+
+func (x *KeyCard) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_keys_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyCard.ProtoReflect.Descriptor instead.
+func (*KeyCard) Descriptor() ([]byte, []int) {
+	return file_livekit_keys_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *KeyCard) GetOffers() []*KeyOffer {
+	if x != nil {
+		return x.Offers
+	}
+	return nil
+}
+
+func (x *KeyCard) GetRequest() bool {
+	if x != nil {
+		return x.Request
+	}
+	return false
+}
+
+type KeyOffer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kem           uint32                 `protobuf:"varint,1,opt,name=kem,proto3" json:"kem,omitempty"`
+	PublicKey     []byte                 `protobuf:"bytes,2,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyOffer) Reset() {
+	*x = KeyOffer{}
+	mi := &file_livekit_keys_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyOffer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyOffer) ProtoMessage() {}
+
+func (x *KeyOffer) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_keys_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyOffer.ProtoReflect.Descriptor instead.
+func (*KeyOffer) Descriptor() ([]byte, []int) {
+	return file_livekit_keys_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *KeyOffer) GetKem() uint32 {
+	if x != nil {
+		return x.Kem
+	}
+	return 0
+}
+
+func (x *KeyOffer) GetPublicKey() []byte {
+	if x != nil {
+		return x.PublicKey
+	}
+	return nil
+}
+
+// A KeyMessage with a SealedChat, encrypted for one reader.
+type KeyBox struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kem           uint32                 `protobuf:"varint,1,opt,name=kem,proto3" json:"kem,omitempty"`
+	Encapsulation []byte                 `protobuf:"bytes,2,opt,name=encapsulation,proto3" json:"encapsulation,omitempty"`
+	Wrap          []byte                 `protobuf:"bytes,3,opt,name=wrap,proto3" json:"wrap,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyBox) Reset() {
+	*x = KeyBox{}
+	mi := &file_livekit_keys_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyBox) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyBox) ProtoMessage() {}
+
+func (x *KeyBox) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_keys_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyBox.ProtoReflect.Descriptor instead.
+func (*KeyBox) Descriptor() ([]byte, []int) {
+	return file_livekit_keys_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *KeyBox) GetKem() uint32 {
+	if x != nil {
+		return x.Kem
+	}
+	return 0
+}
+
+func (x *KeyBox) GetEncapsulation() []byte {
+	if x != nil {
+		return x.Encapsulation
+	}
+	return nil
+}
+
+func (x *KeyBox) GetWrap() []byte {
+	if x != nil {
+		return x.Wrap
+	}
+	return nil
+}
+
 var File_livekit_keys_proto protoreflect.FileDescriptor
 
 const file_livekit_keys_proto_rawDesc = "" +
@@ -719,14 +925,15 @@ const file_livekit_keys_proto_rawDesc = "" +
 	"\vKeyEnvelope\x12\x16\n" +
 	"\x06signer\x18\x01 \x01(\fR\x06signer\x12\x12\n" +
 	"\x04body\x18\x02 \x01(\fR\x04body\x12\x1c\n" +
-	"\tsignature\x18\x03 \x01(\fR\tsignature\"\xf0\x01\n" +
+	"\tsignature\x18\x03 \x01(\fR\tsignature\"\x98\x02\n" +
 	"\n" +
 	"KeyMessage\x12'\n" +
 	"\x05stamp\x18\x01 \x01(\v2\x11.livekit.KeyStampR\x05stamp\x12)\n" +
 	"\x05hello\x18\x02 \x01(\v2\x11.livekit.KeyHelloH\x00R\x05hello\x12)\n" +
 	"\x05epoch\x18\x03 \x01(\v2\x11.livekit.KeyEpochH\x00R\x05epoch\x12/\n" +
 	"\awelcome\x18\x04 \x01(\v2\x13.livekit.KeyWelcomeH\x00R\awelcome\x12)\n" +
-	"\x04chat\x18\x05 \x01(\v2\x13.livekit.SealedChatH\x00R\x04chatB\a\n" +
+	"\x04chat\x18\x05 \x01(\v2\x13.livekit.SealedChatH\x00R\x04chat\x12&\n" +
+	"\x04card\x18\x06 \x01(\v2\x10.livekit.KeyCardH\x00R\x04cardB\a\n" +
 	"\x05value\"\x9c\x01\n" +
 	"\bKeyStamp\x12\x16\n" +
 	"\x06holder\x18\x01 \x01(\tR\x06holder\x12\x12\n" +
@@ -765,13 +972,27 @@ const file_livekit_keys_proto_rawDesc = "" +
 	"\vhello_clock\x18\x02 \x01(\x04R\n" +
 	"helloClock\x12$\n" +
 	"\rencapsulation\x18\x03 \x01(\fR\rencapsulation\x12\x12\n" +
-	"\x04wrap\x18\x04 \x01(\fR\x04wrap\"Z\n" +
+	"\x04wrap\x18\x04 \x01(\fR\x04wrap\"\xac\x01\n" +
 	"\n" +
 	"SealedChat\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x12\n" +
 	"\x04term\x18\x03 \x01(\fR\x04term\x12\x14\n" +
-	"\x05epoch\x18\x04 \x01(\rR\x05epochB\x1eZ\x1cmaille/proto/livekit;livekitb\x06proto3"
+	"\x05epoch\x18\x04 \x01(\rR\x05epoch\x12\x12\n" +
+	"\x04file\x18\x05 \x01(\tR\x04file\x12\x19\n" +
+	"\bto_hosts\x18\x06 \x01(\bR\atoHosts\x12!\n" +
+	"\x03box\x18\a \x01(\v2\x0f.livekit.KeyBoxR\x03box\"N\n" +
+	"\aKeyCard\x12)\n" +
+	"\x06offers\x18\x01 \x03(\v2\x11.livekit.KeyOfferR\x06offers\x12\x18\n" +
+	"\arequest\x18\x02 \x01(\bR\arequest\";\n" +
+	"\bKeyOffer\x12\x10\n" +
+	"\x03kem\x18\x01 \x01(\rR\x03kem\x12\x1d\n" +
+	"\n" +
+	"public_key\x18\x02 \x01(\fR\tpublicKey\"T\n" +
+	"\x06KeyBox\x12\x10\n" +
+	"\x03kem\x18\x01 \x01(\rR\x03kem\x12$\n" +
+	"\rencapsulation\x18\x02 \x01(\fR\rencapsulation\x12\x12\n" +
+	"\x04wrap\x18\x03 \x01(\fR\x04wrapB\x1eZ\x1cmaille/proto/livekit;livekitb\x06proto3"
 
 var (
 	file_livekit_keys_proto_rawDescOnce sync.Once
@@ -785,7 +1006,7 @@ func file_livekit_keys_proto_rawDescGZIP() []byte {
 	return file_livekit_keys_proto_rawDescData
 }
 
-var file_livekit_keys_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_livekit_keys_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_livekit_keys_proto_goTypes = []any{
 	(*KeyEnvelope)(nil),  // 0: livekit.KeyEnvelope
 	(*KeyMessage)(nil),   // 1: livekit.KeyMessage
@@ -796,21 +1017,27 @@ var file_livekit_keys_proto_goTypes = []any{
 	(*KeyWelcome)(nil),   // 6: livekit.KeyWelcome
 	(*KeyAdmission)(nil), // 7: livekit.KeyAdmission
 	(*SealedChat)(nil),   // 8: livekit.SealedChat
+	(*KeyCard)(nil),      // 9: livekit.KeyCard
+	(*KeyOffer)(nil),     // 10: livekit.KeyOffer
+	(*KeyBox)(nil),       // 11: livekit.KeyBox
 }
 var file_livekit_keys_proto_depIdxs = []int32{
-	2, // 0: livekit.KeyMessage.stamp:type_name -> livekit.KeyStamp
-	3, // 1: livekit.KeyMessage.hello:type_name -> livekit.KeyHello
-	5, // 2: livekit.KeyMessage.epoch:type_name -> livekit.KeyEpoch
-	6, // 3: livekit.KeyMessage.welcome:type_name -> livekit.KeyWelcome
-	8, // 4: livekit.KeyMessage.chat:type_name -> livekit.SealedChat
-	4, // 5: livekit.KeyEpoch.added:type_name -> livekit.KeyMember
-	4, // 6: livekit.KeyWelcome.members:type_name -> livekit.KeyMember
-	7, // 7: livekit.KeyWelcome.admissions:type_name -> livekit.KeyAdmission
-	8, // [8:8] is the sub-list for method output_type
-	8, // [8:8] is the sub-list for method input_type
-	8, // [8:8] is the sub-list for extension type_name
-	8, // [8:8] is the sub-list for extension extendee
-	0, // [0:8] is the sub-list for field type_name
+	2,  // 0: livekit.KeyMessage.stamp:type_name -> livekit.KeyStamp
+	3,  // 1: livekit.KeyMessage.hello:type_name -> livekit.KeyHello
+	5,  // 2: livekit.KeyMessage.epoch:type_name -> livekit.KeyEpoch
+	6,  // 3: livekit.KeyMessage.welcome:type_name -> livekit.KeyWelcome
+	8,  // 4: livekit.KeyMessage.chat:type_name -> livekit.SealedChat
+	9,  // 5: livekit.KeyMessage.card:type_name -> livekit.KeyCard
+	4,  // 6: livekit.KeyEpoch.added:type_name -> livekit.KeyMember
+	4,  // 7: livekit.KeyWelcome.members:type_name -> livekit.KeyMember
+	7,  // 8: livekit.KeyWelcome.admissions:type_name -> livekit.KeyAdmission
+	11, // 9: livekit.SealedChat.box:type_name -> livekit.KeyBox
+	10, // 10: livekit.KeyCard.offers:type_name -> livekit.KeyOffer
+	11, // [11:11] is the sub-list for method output_type
+	11, // [11:11] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_livekit_keys_proto_init() }
@@ -823,6 +1050,7 @@ func file_livekit_keys_proto_init() {
 		(*KeyMessage_Epoch)(nil),
 		(*KeyMessage_Welcome)(nil),
 		(*KeyMessage_Chat)(nil),
+		(*KeyMessage_Card)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -830,7 +1058,7 @@ func file_livekit_keys_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_livekit_keys_proto_rawDesc), len(file_livekit_keys_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -19,6 +19,9 @@ const (
 	// RoomMicrophoneAttribute is "true" for a participant whose microphone several speakers share, and otherwise empty.
 	// The speech engine separates the voices of such a microphone.
 	RoomMicrophoneAttribute = "maille.room_microphone"
+	// CompanionAttribute is set for a participant who sits in a meeting room, and whose page has no audio. It holds the
+	// identity of the participant whose device has the room's audio, or "true" if they have named none.
+	CompanionAttribute = "maille.companion"
 	// NodeAttribute holds the name of the participant's node, if room.node_attribute enables it. NodeOf always works.
 	NodeAttribute = "maille.node"
 )
@@ -41,10 +44,20 @@ const (
 	AffiliationAttribute = "maille.affiliation"
 	// EncryptedAttribute is "true" for each participant of an end-to-end encrypted meeting.
 	EncryptedAttribute = "maille.encrypted"
+	// PrivateChatOffAttribute is "true" while the hosts have turned off private messages.
+	PrivateChatOffAttribute = "maille.private_chat_off"
 )
 
 // ChatTopic is the topic of the text streams that carry chat messages, as in LiveKit's applications.
 const ChatTopic = "lk.chat"
+
+// Attributes of a chat message's stream header.
+const (
+	// ChatFileAttribute describes an attached file in JSON, with its key (see package attachments).
+	ChatFileAttribute = "maille.file"
+	// ChatToHostsAttribute is "true" for a private message to all hosts and co-hosts.
+	ChatToHostsAttribute = "maille.to_hosts"
+)
 
 // Topics of the packets between the pages of an end-to-end encrypted meeting (see keys.proto).
 const (

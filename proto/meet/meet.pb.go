@@ -161,6 +161,7 @@ type Meeting struct {
 	ChatHistory      bool `protobuf:"varint,18,opt,name=chat_history,json=chatHistory,proto3" json:"chat_history,omitempty"`
 	ChatClosed       bool `protobuf:"varint,19,opt,name=chat_closed,json=chatClosed,proto3" json:"chat_closed,omitempty"` // only hosts and co-hosts may write
 	ChatOff          bool `protobuf:"varint,20,opt,name=chat_off,json=chatOff,proto3" json:"chat_off,omitempty"`          // nor may they
+	PrivateChatOff   bool `protobuf:"varint,21,opt,name=private_chat_off,json=privateChatOff,proto3" json:"private_chat_off,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -335,6 +336,13 @@ func (x *Meeting) GetChatOff() bool {
 	return false
 }
 
+func (x *Meeting) GetPrivateChatOff() bool {
+	if x != nil {
+		return x.PrivateChatOff
+	}
+	return false
+}
+
 // The date on the invitation. The link works at any time. node/meet/calendarschedule.go has the values.
 type Schedule struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -422,6 +430,7 @@ type ChatMessage struct {
 	SentMs        int64                  `protobuf:"varint,6,opt,name=sent_ms,json=sentMs,proto3" json:"sent_ms,omitempty"` // Unix time
 	Follows       string                 `protobuf:"bytes,7,opt,name=follows,proto3" json:"follows,omitempty"`              // the id of the previous message on the sender's page
 	Deleted       bool                   `protobuf:"varint,8,opt,name=deleted,proto3" json:"deleted,omitempty"`             // by a host; the text is then empty
+	File          string                 `protobuf:"bytes,9,opt,name=file,proto3" json:"file,omitempty"`                    // as in livekit.ChatFileAttribute
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -512,6 +521,13 @@ func (x *ChatMessage) GetDeleted() bool {
 	return false
 }
 
+func (x *ChatMessage) GetFile() string {
+	if x != nil {
+		return x.File
+	}
+	return ""
+}
+
 // A session that has ended. It entitles its participant to the chat of that time.
 type Stay struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -589,7 +605,8 @@ type Visit struct {
 	JoinedS       int64                  `protobuf:"varint,3,opt,name=joined_s,json=joinedS,proto3" json:"joined_s,omitempty"` // Unix time
 	LeftS         int64                  `protobuf:"varint,4,opt,name=left_s,json=leftS,proto3" json:"left_s,omitempty"`       // 0 if unknown
 	Meeting       string                 `protobuf:"bytes,5,opt,name=meeting,proto3" json:"meeting,omitempty"`
-	User          string                 `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"` // the ID of a signed-in user, which hosts do not receive
+	User          string                 `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"`                                  // the ID of a signed-in user, which hosts do not receive
+	FormerNames   []string               `protobuf:"bytes,7,rep,name=former_names,json=formerNames,proto3" json:"former_names,omitempty"` // those of this session before name, oldest first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -664,6 +681,13 @@ func (x *Visit) GetUser() string {
 		return x.User
 	}
 	return ""
+}
+
+func (x *Visit) GetFormerNames() []string {
+	if x != nil {
+		return x.FormerNames
+	}
+	return nil
 }
 
 // The sessions of an attendance list that one node served recently. It dates their departure after a crash.
@@ -866,9 +890,11 @@ type Decision struct {
 	EarlierMs     []int64                `protobuf:"varint,4,rep,packed,name=earlier_ms,json=earlierMs,proto3" json:"earlier_ms,omitempty"` // when a lock or a removal was switched on before, oldest first
 	Waiting       bool                   `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`                             // a removal to the waiting room, which earlier releases treat like any other
 	Lasting       bool                   `protobuf:"varint,6,opt,name=lasting,proto3" json:"lasting,omitempty"`                             // a restriction that outlasts an empty room; v1.2.0 lets it lapse
-	Name          string                 `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`                                    // of a removed participant
+	Name          string                 `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`                                    // of a removed participant, or the one that a host has given to a caller
 	Group         string                 `protobuf:"bytes,8,opt,name=group,proto3" json:"group,omitempty"`                                  // the ID of the group to which a person is assigned; empty for the main room
 	Home          string                 `protobuf:"bytes,9,opt,name=home,proto3" json:"home,omitempty"`                                    // their own group, while they visit another room; v1.3.0 does not set it
+	Invited       string                 `protobuf:"bytes,10,opt,name=invited,proto3" json:"invited,omitempty"`                             // the group that a companion is asked to join; group is then empty
+	With          string                 `protobuf:"bytes,11,opt,name=with,proto3" json:"with,omitempty"`                                   // the identity whose device has a companion's audio, or empty
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -962,6 +988,20 @@ func (x *Decision) GetGroup() string {
 func (x *Decision) GetHome() string {
 	if x != nil {
 		return x.Home
+	}
+	return ""
+}
+
+func (x *Decision) GetInvited() string {
+	if x != nil {
+		return x.Invited
+	}
+	return ""
+}
+
+func (x *Decision) GetWith() string {
+	if x != nil {
+		return x.With
 	}
 	return ""
 }
@@ -1127,7 +1167,9 @@ type Groups struct {
 	// v1.3.0 ignores the remaining fields.
 	MayReturn bool `protobuf:"varint,9,opt,name=may_return,json=mayReturn,proto3" json:"may_return,omitempty"` // participants can go to the main room and back to their group; also in a plan
 	// For an interpreter and each of those who need them, by pseudonym: a number that they share.
-	Parties       map[string]uint32 `protobuf:"bytes,10,rep,name=parties,proto3" json:"parties,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Parties map[string]uint32 `protobuf:"bytes,10,rep,name=parties,proto3" json:"parties,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// Like members, for the companions, who stay in the main room until they accept.
+	Invited       map[string]string `protobuf:"bytes,11,rep,name=invited,proto3" json:"invited,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1232,6 +1274,13 @@ func (x *Groups) GetParties() map[string]uint32 {
 	return nil
 }
 
+func (x *Groups) GetInvited() map[string]string {
+	if x != nil {
+		return x.Invited
+	}
+	return nil
+}
+
 // A participant's latest change of rooms.
 type Move struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1304,7 +1353,7 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\toutsiders\x18\x03 \x03(\tR\toutsiders\x1a:\n" +
 	"\fDeletedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xe0\x04\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x8a\x05\n" +
 	"\aMeeting\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x14\n" +
@@ -1331,13 +1380,14 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\fchat_history\x18\x12 \x01(\bR\vchatHistory\x12\x1f\n" +
 	"\vchat_closed\x18\x13 \x01(\bR\n" +
 	"chatClosed\x12\x19\n" +
-	"\bchat_off\x18\x14 \x01(\bR\achatOff\"|\n" +
+	"\bchat_off\x18\x14 \x01(\bR\achatOff\x12(\n" +
+	"\x10private_chat_off\x18\x15 \x01(\bR\x0eprivateChatOff\"|\n" +
 	"\bSchedule\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\tR\x05start\x12\x12\n" +
 	"\x04zone\x18\x02 \x01(\tR\x04zone\x12\x18\n" +
 	"\aminutes\x18\x03 \x01(\rR\aminutes\x12\x16\n" +
 	"\x06repeat\x18\x04 \x01(\tR\x06repeat\x12\x14\n" +
-	"\x05until\x18\x05 \x01(\tR\x05until\"\xc2\x01\n" +
+	"\x05until\x18\x05 \x01(\tR\x05until\"\xd6\x01\n" +
 	"\vChatMessage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x12\n" +
@@ -1346,19 +1396,21 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x17\n" +
 	"\asent_ms\x18\x06 \x01(\x03R\x06sentMs\x12\x18\n" +
 	"\afollows\x18\a \x01(\tR\afollows\x12\x18\n" +
-	"\adeleted\x18\b \x01(\bR\adeleted\"p\n" +
+	"\adeleted\x18\b \x01(\bR\adeleted\x12\x12\n" +
+	"\x04file\x18\t \x01(\tR\x04file\"p\n" +
 	"\x04Stay\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x1b\n" +
 	"\tjoined_ms\x18\x02 \x01(\x03R\bjoinedMs\x12\x17\n" +
 	"\aleft_ms\x18\x03 \x01(\x03R\x06leftMs\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\x05R\x06reason\"\x97\x01\n" +
+	"\x06reason\x18\x04 \x01(\x05R\x06reason\"\xba\x01\n" +
 	"\x05Visit\x12\x1a\n" +
 	"\battendee\x18\x01 \x01(\tR\battendee\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x19\n" +
 	"\bjoined_s\x18\x03 \x01(\x03R\ajoinedS\x12\x15\n" +
 	"\x06left_s\x18\x04 \x01(\x03R\x05leftS\x12\x18\n" +
 	"\ameeting\x18\x05 \x01(\tR\ameeting\x12\x12\n" +
-	"\x04user\x18\x06 \x01(\tR\x04user\"6\n" +
+	"\x04user\x18\x06 \x01(\tR\x04user\x12!\n" +
+	"\fformer_names\x18\a \x03(\tR\vformerNames\"6\n" +
 	"\tHeartbeat\x12\x15\n" +
 	"\x06seen_s\x18\x01 \x01(\x03R\x05seenS\x12\x12\n" +
 	"\x04sids\x18\x02 \x03(\tR\x04sids\"3\n" +
@@ -1372,7 +1424,7 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\n" +
 	"may_create\x18\x04 \x01(\bR\tmayCreate\x12\x1c\n" +
 	"\tcolleague\x18\x05 \x01(\bR\tcolleague\x12\x1e\n" +
-	"\vsigned_in_s\x18\x06 \x01(\x03R\tsignedInS\"\xde\x01\n" +
+	"\vsigned_in_s\x18\x06 \x01(\x03R\tsignedInS\"\x8c\x02\n" +
 	"\bDecision\x12\x0e\n" +
 	"\x02on\x18\x01 \x01(\bR\x02on\x12\x18\n" +
 	"\apresent\x18\x02 \x03(\tR\apresent\x12\x17\n" +
@@ -1383,7 +1435,10 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\alasting\x18\x06 \x01(\bR\alasting\x12\x12\n" +
 	"\x04name\x18\a \x01(\tR\x04name\x12\x14\n" +
 	"\x05group\x18\b \x01(\tR\x05group\x12\x12\n" +
-	"\x04home\x18\t \x01(\tR\x04home\"\x9d\x01\n" +
+	"\x04home\x18\t \x01(\tR\x04home\x12\x18\n" +
+	"\ainvited\x18\n" +
+	" \x01(\tR\ainvited\x12\x12\n" +
+	"\x04with\x18\v \x01(\tR\x04with\"\x9d\x01\n" +
 	"\x05Knock\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\fR\x06source\x12\x19\n" +
@@ -1395,7 +1450,7 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\x05Group\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
-	"\x05users\x18\x03 \x03(\tR\x05users\"\xdb\x03\n" +
+	"\x05users\x18\x03 \x03(\tR\x05users\"\xd3\x04\n" +
 	"\x06Groups\x12*\n" +
 	"\x06groups\x18\x01 \x03(\v2\x12.maille.meet.GroupR\x06groups\x12\x16\n" +
 	"\x06choose\x18\x02 \x01(\bR\x06choose\x12\x18\n" +
@@ -1408,13 +1463,17 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\n" +
 	"may_return\x18\t \x01(\bR\tmayReturn\x12:\n" +
 	"\aparties\x18\n" +
-	" \x03(\v2 .maille.meet.Groups.PartiesEntryR\aparties\x1a:\n" +
+	" \x03(\v2 .maille.meet.Groups.PartiesEntryR\aparties\x12:\n" +
+	"\ainvited\x18\v \x03(\v2 .maille.meet.Groups.InvitedEntryR\ainvited\x1a:\n" +
 	"\fMembersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a:\n" +
 	"\fPartiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"V\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\x1a:\n" +
+	"\fInvitedEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"V\n" +
 	"\x04Move\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\x12\x1d\n" +
@@ -1440,7 +1499,7 @@ func file_meet_meet_proto_rawDescGZIP() []byte {
 }
 
 var file_meet_meet_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_meet_meet_proto_goTypes = []any{
 	(Access)(0),         // 0: maille.meet.Access
 	(*Shard)(nil),       // 1: maille.meet.Shard
@@ -1460,6 +1519,7 @@ var file_meet_meet_proto_goTypes = []any{
 	nil,                 // 15: maille.meet.Shard.DeletedEntry
 	nil,                 // 16: maille.meet.Groups.MembersEntry
 	nil,                 // 17: maille.meet.Groups.PartiesEntry
+	nil,                 // 18: maille.meet.Groups.InvitedEntry
 }
 var file_meet_meet_proto_depIdxs = []int32{
 	2,  // 0: maille.meet.Shard.meetings:type_name -> maille.meet.Meeting
@@ -1469,11 +1529,12 @@ var file_meet_meet_proto_depIdxs = []int32{
 	12, // 4: maille.meet.Groups.groups:type_name -> maille.meet.Group
 	16, // 5: maille.meet.Groups.members:type_name -> maille.meet.Groups.MembersEntry
 	17, // 6: maille.meet.Groups.parties:type_name -> maille.meet.Groups.PartiesEntry
-	7,  // [7:7] is the sub-list for method output_type
-	7,  // [7:7] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	18, // 7: maille.meet.Groups.invited:type_name -> maille.meet.Groups.InvitedEntry
+	8,  // [8:8] is the sub-list for method output_type
+	8,  // [8:8] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_meet_meet_proto_init() }
@@ -1487,7 +1548,7 @@ func file_meet_meet_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_meet_meet_proto_rawDesc), len(file_meet_meet_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,11 +1,14 @@
 // One meeting through joins, layer switches, a removal, groups and a killed node, while an eavesdropper captures what
 // the nodes forward. The control is the same meeting without encryption.
+import { readFile, readdir } from "node:fs/promises";
+import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { address, chatText, fetchFile, reads, sendFile } from "../hybrid/chatting.mjs";
 import { assert, until } from "../lib/check.mjs";
 import { all } from "../network/deployment.mjs";
 import { say, shows } from "../workday/office.mjs";
 import { Capture } from "./capture.mjs";
-import { hideCodecs } from "./markers.mjs";
+import { hideCodecs, misroute } from "./markers.mjs";
 import { Rig, converse, deploy, identityOf, keysOf, leave, markersOf, perceives, shareKey } from "./rig.mjs";
 
 const SECRET = "the-marker-of-the-chat";
@@ -40,6 +43,36 @@ const join = (encrypted) => async (ctx) => {
   await chat([firefox, ada, ben], "from Firefox");
   if (encrypted) assert((await keysOf(firefox)).postQuantum, "the meeting is not post-quantum; run make effects");
 };
+
+/** Returns the chat's files on the nodes' disks. */
+async function storedFiles({ deployment }) {
+  const entries = await readdir(deployment.served.dir, { recursive: true, withFileTypes: true });
+  const files = entries.filter((entry) => entry.isFile() && entry.parentPath.includes("/attachments"));
+  return Promise.all(files.map(({ parentPath, name }) => readFile(path.join(parentPath, name))));
+}
+
+/** The eavesdropper has the meeting's key, and gets the private packets as a node would have them. */
+async function confide({ rig, capture, ada, ben, firefox }) {
+  const text = `${SECRET} in private`, file = { name: `${SECRET}.txt`, content: `${SECRET} in a file`, repeat: 999 };
+  for (const [sender, reader] of [[ada, firefox], [firefox, ben]]) {
+    await address(sender.view.page, reader.name);
+    await sender.do(5, misroute, await identityOf(capture.tap));
+    await sendFile(sender.view.page, { ...file, name: sender.name + file.name }, text);
+    await reads(reader.view.page, text);
+    const saved = await fetchFile(reader.view.page, sender.name + file.name);
+    assert(saved.start.startsWith(file.content), `${reader.name} cannot read the file`);
+    await address(sender.view.page, "Everyone");
+    await sender.view.page.evaluate(() => document.getElementById("chat-close").click());
+  }
+  const outcome = () => capture.tap.do(5, ({ session }) => session.report().unreadableMessages);
+  if (rig.encrypted) await until("the eavesdropper fails to open both", 5, async () => await outcome() === 2);
+  const { key } = await ben.do(5, () => globalThis.maille.call.state.chat.messages.at(-1).file);
+  const leaks = [(await chatText(capture.tap.view.page)).includes(text), (await capture.collect()).text.includes(key)];
+  assert(leaks.every((leak) => leak !== rig.encrypted), `the eavesdropper has the text and the file's key: ${leaks}`);
+  assert(!(await chatText(ben.view.page)).includes(`Ada${file.name}`), "Ben has a message that is for Firefox");
+  const stored = await storedFiles(rig);
+  assert(stored.length >= 2 && stored.every((bytes) => !bytes.includes(SECRET)), "a node stores a file in the clear");
+}
 
 async function switchLayers({ ada, ben, firefox }) {
   for (const [viewer, { name }] of [[ben, ada], [ada, ben], [firefox, ada], [firefox, ben]]) {
@@ -143,6 +176,7 @@ export default [true, false].map((encrypted) => ({
   allow: { reconnects: ["Ada", "Ben", "Firefox", "Tap"] },
   cases: [
     { name: "Chromium and Firefox hear, see and read each other on three nodes", vital: true, run: join(encrypted) },
+    { name: "a private message and its file are for their reader alone", run: confide },
     { name: "layers switch in VP9 and AV1", run: switchLayers },
     { name: "two speakers are heard on shared streams", run: shareAudio },
     { name: "a newcomer sees a still slide, and their removal changes the key", run: remove },

@@ -135,6 +135,17 @@ export function sendClear() {
 }
 
 /**
+ * Copies the page's private chat packets to another participant, as a node could.
+ * @param {{session: object}} client
+ * @param {string} identity
+ */
+export function misroute({ session: { data } }, identity) {
+  const send = data.send.bind(data);
+  data.send = ({ destinationIdentities: to, ...packet }) =>
+    send({ ...packet, destinationIdentities: to && [...to, identity] });
+}
+
+/**
  * Hides video codecs from the page, which then prefers another.
  * @param {unknown} _client
  * @param {string[]} mimeTypes

@@ -20,7 +20,8 @@ const TONES = [530, 870, 1230, 1490, 1910, 2290, 2810, 3170, 3370];
  * @returns {Promise<Deployment>}
  */
 export const deploy = async (ctx, options) => Deployment.start(ctx, {
-  regions: REGIONS, clientSites: ["chromium", "firefox", "home"], settings: () => ({ meetings: { enabled: true } }),
+  regions: REGIONS, clientSites: ["chromium", "firefox", "home"],
+  settings: () => ({ meetings: { enabled: true, chat_file_mb: 5 } }),
   pathOf: (_, to) => ({ rtt: REGIONS.includes(to) ? 10 : 40 }), firefoxEnv: await startAudioServer(ctx), ...options,
 });
 

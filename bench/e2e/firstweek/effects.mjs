@@ -14,7 +14,7 @@ async function enter(ctx, browser) {
   if (!await ctx.user.evaluate(() => "effects" in document.body.dataset)) throw new Skip("this build lacks the libraries; run make effects");
   await ctx.user.evaluate(stageDevices);
   ctx.viewer = await join(await arrive(ctx, other, "viewer", guestURL));
-  await press(ctx.user, "#with-blur");
+  await press(ctx.user, "#backgrounds-open", "#with-background-blur");
   await join(ctx.user);
   await shows(ctx.viewer, "#grid li:not(.own)");
 }
@@ -35,7 +35,7 @@ async function blur({ user, viewer, out, room }) {
     };
   });
   await press(user, "#camera");
-  await shows(user, "#problems", "could not be blurred");
+  await shows(user, "#problems", "could not be hidden");
   await press(user, "#camera.off");
   await receives(viewer, "blurred", 30);
   await viewer.screenshot({ path: path.join(out, `${room}-blurred.png`) });
@@ -47,7 +47,7 @@ async function blur({ user, viewer, out, room }) {
   await shows(viewer, "#grid li:not(.own).blank");
   const { sharp } = await counts(viewer);
   assert(sharp === 0, `${sharp} frames were not blurred`);
-  await setOption(user, "camera", "#blur");
+  await setOption(user, "camera", "#background-none");
   await press(user, "#camera.off");
   await receives(viewer, "sharp", 3);
   await press(user, "#camera");

@@ -106,7 +106,7 @@ async function afterwards(ctx) {
   await press(host, "#end", "#confirm-yes", "#open-recordings", ".share");
   await shows(host, ".share-link");
   const list = await download(host, "#attendance-file");
-  assert(/"Minutes"\r\n"host","Host",.*"\d+"\r\n"'=guest",.*"\d+"\r\n$/.test(list), list);
+  assert(/"Former names"\r\n"host","Host",.*"\d+",""\r\n"'=guest",.*"\d+",""\r\n$/.test(list), list);
   const reader = await visit(ctx, ctx.office.tested, "reader", `${await host.$eval(".share-link input", (input) => input.value)}.`);
   await press(reader, ".play");
   await until("the shared recording plays", 5, () => reader.$eval(".player video", (video) => video.currentTime > 0));

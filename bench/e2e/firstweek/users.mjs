@@ -52,7 +52,7 @@ export async function join(page) {
   return page;
 }
 
-/** Ticks a box in the menu of a device. */
+/** Clicks an option in the menu of a device. */
 export const setOption = (page, device, id) => press(page, `#${device}-options`, id, `#${device}-options`);
 
 export async function download(page, selector) {

@@ -17,6 +17,7 @@ export const groups = {
   organisation: ["organisation-"],
   council: ["council-"],
   encryption: ["encryption-"],
+  files: ["files-"],
   recording: ["record", "hls"],
   ingress: ["whip", "interop", "ingress"],
   phones: ["phones", "kamailio"],

@@ -23,6 +23,7 @@ const NAT_RANGE_SIZE = 2000;
  * @property {number} [loss] the fraction of packets lost
  * @property {number} [burst] the mean number of consecutive packets lost
  * @property {number} [rate] the bandwidth in bit/s
+ * @property {number} [queue] the bytes that can wait for that bandwidth; by default, those of 100 ms
  * @property {boolean} [oneWay] leaves the opposite direction as it is
  */
 
@@ -164,8 +165,9 @@ export class Network {
    * @param {Path} path
    * @returns {Promise<void>}
    */
-  async connect(from, to, { rtt, jitter = 0, loss, burst, rate, oneWay }) {
-    await this.#request({ from, to, oneWay, path: { delay: (rtt / 2) * NS_PER_MS, jitter: jitter * NS_PER_MS, loss, burst, rate } });
+  async connect(from, to, { rtt, jitter = 0, loss, burst, rate, queue, oneWay }) {
+    const path = { delay: (rtt / 2) * NS_PER_MS, jitter: jitter * NS_PER_MS, loss, burst, rate, queue };
+    await this.#request({ from, to, oneWay, path });
   }
 
   /**

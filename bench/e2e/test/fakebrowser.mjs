@@ -49,7 +49,7 @@ class AudioContext {
 }
 
 const storage = (stored = new Map()) =>
-  ({ getItem: (key) => stored.get(key), setItem: (key, value) => stored.set(key, value) });
+  ({ getItem: (key) => stored.get(key) ?? null, setItem: (key, value) => stored.set(key, value) });
 
 /** Installs the globals. answers holds the node's next first messages; without one, it accepts a join. */
 export function fakeBrowser(t) {

@@ -325,9 +325,9 @@ test("a message of one room means nothing in another", async () => {
 test("chat is signed, waits for its key, and is not readable by a newcomer", async () => {
   const [world, a, b, c] = await settled("a", "b", "c"), opened = (page) => page.reports.splice(0);
   async function write(page, text) {
-    page.vault.handle({ type: "write", id: "1", text });
+    page.vault.handle({ type: "write", message: { id: "1", text } });
     await world.run(TICK);
-    return page.reports.pop()?.payload;
+    return page.reports.pop()?.copies[0].payload;
   }
   const read = (page, payload) => { page.vault.handle({ type: "read", payload }); };
   const earlier = await write(a, "earlier"), d = world.join("d");
@@ -337,7 +337,8 @@ test("chat is signed, waits for its key, and is not readable by a newcomer", asy
   read(c, later);
   read(d, earlier);
   await world.run(4000);
-  assert.deepEqual(opened(c), [{ type: "opened", message: { id: "1", from: "b", text: "later" } }]);
+  const message = { id: "1", from: "b", text: "later", file: "", readers: 0, toHosts: false };
+  assert.deepEqual(opened(c), [{ type: "opened", message }]);
 
   // A member has every sender's key, but not their signature key.
   const epoch = sending(b), chat = { id: "2", text: "forged", term: epoch.term, epoch: epoch.number };
@@ -352,5 +353,5 @@ test("chat is signed, waits for its key, and is not readable by a newcomer", asy
   assert.equal(await write(b, "unsent"), undefined);
   b.room = "group";
   world.inform(b);
-  assert.deepEqual(opened(b), [{ type: "sealed", id: "1", payload: null }]);
+  assert.deepEqual(opened(b), [{ type: "sealed", id: "1", copies: null }]);
 });

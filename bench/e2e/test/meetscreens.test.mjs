@@ -147,7 +147,8 @@ test("saving the settings keeps the host link and an unsaved recurrence, but not
   settings.set({ repeat: "monthly" });
   node.respond = () => ({ schedule: { ...schedule } });
   await settings.savePresets({ chat: "off", webinar: "on" });
-  assert.deepEqual(node.changes, [["", { chat: "off", webinar: true, screen_share: false, chat_history: false }]]);
+  assert.deepEqual(node.changes,
+    [["", { chat: "off", webinar: true, screen_share: false, chat_history: false, private_chat: false }]]);
   assert.equal(settings.state.repeat, "monthly");
   node.respond = () => ({});
   await settings.removeSchedule();

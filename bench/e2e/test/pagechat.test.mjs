@@ -5,7 +5,8 @@ import { write } from "../../../node/web/page/client/chat.js";
 import { decodeData, encodeData, Topic } from "../../../node/web/page/client/messages.js";
 import { Outbox } from "../../../node/web/page/client/outbox.js";
 import { t } from "../../../node/web/page/i18n.js";
-import { editDraft, excessOf, mergeHistory, sendDraft, settleMessage } from "../../../node/web/page/state/chat.js";
+import { mergeHistory, settleMessage } from "../../../node/web/page/state/chat.js";
+import { editDraft, excessOf, sendDraft } from "../../../node/web/page/state/composer.js";
 import { Inbox } from "../../../node/web/page/state/inbox.js";
 import { openPanel } from "../../../node/web/page/state/panels.js";
 import { parts } from "../../../node/web/page/ui/weblinks.js";
@@ -18,7 +19,7 @@ function chat(...args) {
   const receive = (from, packet) => inbox.receive(decodeData(encodeData({ ...packet, participantIdentity: from })));
   return {
     call, receive,
-    hear: (from, id, text) => write(text, id, 0).forEach((packet) => receive(from, packet)),
+    hear: (from, id, text) => write({ id, text }, 0).forEach((packet) => receive(from, packet)),
     say(id, text) {
       call.update(editDraft, text);
       call.update(sendDraft, id);
@@ -103,12 +104,19 @@ test("in a crowd, a message waits a second for its sender's name", () => {
   assert.deepEqual(lines(), ["Zoé: Question", "p8: Another"]);
 });
 
+test("a newcomer's message waits for their name in a small meeting too", () => {
+  const { call, hear, lines } = chat();
+  hear("guest-7iql", "1", "Bonjour");
+  call.change("guest-7iql", { name: "Ben" });
+  assert.deepEqual(lines(), ["Ben: Bonjour"]);
+});
+
 test("the user's message is pending until its receipt, and a refused draft stays", () => {
   const { call, say, lines } = chat();
   say("1", " Hello ");
   assert.deepEqual([lines(), call.state.chat.draft], [["me: Hello pending"], ""]);
   assert.deepEqual(call.take("deliver"),
-    [{ type: "deliver", id: "1", packets: write("Hello", "1", EPOCH + call.now) }]);
+    [{ type: "deliver", id: "1", packets: write({ id: "1", text: "Hello" }, EPOCH + call.now) }]);
   call.update(settleMessage, { id: "1", delivered: true });
   assert.deepEqual(lines(), ["me: Hello sent"]);
   say("2", "x".repeat(8001));

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { leadsElsewhere, repair } from "../../../node/meet/page/client/links.js";
 import { NO_KEY } from "../../../node/web/page/client/encryption/status.js";
-import { editDraft, sendDraft } from "../../../node/web/page/state/chat.js";
+import { editDraft, sendDraft } from "../../../node/web/page/state/composer.js";
 import { confirmCode } from "../../../node/web/page/state/encryption.js";
 import { TestCall } from "./pagecall.mjs";
 
@@ -22,7 +22,7 @@ test("chat leaves the state only as text for the worker", () => {
   call.update(editDraft, "secret");
   call.update(sendDraft, "1");
   const deliveries = call.effects.filter(({ type }) => type.startsWith("deliver"));
-  assert.deepEqual(deliveries, [{ type: "deliverSealed", id: "1", text: "secret" }]);
+  assert.deepEqual(deliveries, [{ type: "deliverSealed", message: { id: "1", text: "secret" } }]);
 });
 
 test("after a comparison, another key under a known name stays reported, however briefly it was listed", () => {

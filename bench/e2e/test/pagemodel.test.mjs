@@ -10,6 +10,10 @@ test("500 random users violate no invariant", () => {
   for (let seed = 1; seed <= 500; seed++) assert.doesNotThrow(() => simulate(seed), `seed ${seed}`);
 });
 
+test("200 random users of a meeting room violate no invariant", () => {
+  for (let seed = 1; seed <= 200; seed++) assert.doesNotThrow(() => simulate(seed, { hybrid: true }), `seed ${seed}`);
+});
+
 const ignoring = (...types) => ({ step: (state, event, now) => step(state, types.includes(event.type) ? { type: "tick" } : event, now) });
 const changing = (change) => ({ step: (state, event, now) => step(state, { ...event, ...change(event) }, now) });
 const defects = {
@@ -18,6 +22,11 @@ const defects = {
   "blur: a failure falls back to the plain camera": changing((event) => event.type === "filterFailed" && { type: "filter", on: false }),
   "speaker: the choice is ignored": changing((event) => event.kind === "speaker" && { device: "" }),
   "fallback: a device's ended track is kept": changing((event) => event.type === "captureEnded" && event.input !== "screen" && { type: "tick" }),
+  "companion: the microphone is only muted": {
+    hybrid: true,
+    ...changing((event) => event.type === "companion" && { type: "want", input: "microphone", on: false }),
+  },
+  "processing: the setting is ignored": { hybrid: true, ...ignoring("unprocessed") },
   "return: the token is never renewed": changing(() => ({ renewable: false })),
   "chat: a message counts as sent once it is written": { optimistic: true },
   "errors: the browser's exception is shown": changing(() => ({ problem: "NotReadableError" })),

@@ -1,19 +1,26 @@
 // Seeded calls in which the room changes and the user presses whatever the screen offers. A new control joins this test
 // by being drawn.
 import assert from "node:assert/strict";
+import { File } from "node:buffer";
 import { test } from "node:test";
 import { ParticipantState } from "../../../node/web/page/client/messages.js";
-import { editDraft, receiveMessage, removeMessage } from "../../../node/web/page/state/chat.js";
+import { receiveMessage, removeMessage } from "../../../node/web/page/state/chat.js";
+import { chooseCompanion, chooseRoomDevice, limitCompanion } from "../../../node/web/page/state/companion.js";
+import { attachFile, editDraft } from "../../../node/web/page/state/composer.js";
+import { openPanel } from "../../../node/web/page/state/panels.js";
 import { showReaction } from "../../../node/web/page/state/reactions.js";
 import { windowChanged } from "../../../node/web/page/state/room.js";
+import { isCompanion } from "../../../node/web/page/state/silence.js";
+import { muteSpeaker } from "../../../node/web/page/state/speakermute.js";
 import { addSegments, setTranscription } from "../../../node/web/page/state/subtitles.js";
+import { enableFiles, transferFailed, uploaded } from "../../../node/web/page/state/transfers.js";
 import { callView } from "../../../node/web/page/ui/call/screen.js";
 import { seeded } from "../lib/random.mjs";
 import { TestCall, crowd, info } from "./pagecall.mjs";
 
-const SEEDS = 40, STEPS = 60, IDENTITIES = ["me", ...crowd(20)];
+const SEEDS = 40, STEPS = 80, IDENTITIES = ["me", ...crowd(20)];
 /** These act on the browser or on the connection, and not on the state. */
-const OUTSIDE = ["copy", "devices-chime", "devices-close", "devices-open", "floating", "leave"];
+const OUTSIDE = ["attach", "chat-save", "copy", "devices-chime", "devices-close", "devices-open", "floating", "leave"];
 
 Object.assign(globalThis, {
   document: { body: { dataset: {} }, getElementById: () => null }, navigator: { languages: ["en"] },
@@ -30,7 +37,12 @@ function elementsOf(child, shown = true) {
 
 function actions(call, random) {
   const coin = () => random.below(2) === 0, somebody = () => random.pick(IDENTITIES);
-  const message = () => ({ id: String(random.below(10)), from: somebody(), text: "www.example.org", edited: coin() });
+  const file = () => ({ id: "f", name: "a.png", size: 1, key: "0".repeat(64), digest: "0".repeat(64), image: coin() });
+  const message = () => ({
+    id: String(random.below(10)), from: somebody(), text: "www.example.org", edited: coin(), readers: random.below(3),
+    file: coin() ? JSON.stringify(file()) : "",
+  });
+  const element = (id) => elementsOf(callView(call)).find(({ props }) => props.id === id).props;
   return {
     click() {
       const buttons = elementsOf(callView(call))
@@ -38,11 +50,13 @@ function actions(call, random) {
       random.pick(buttons).props.onclick();
     },
     change: () => call.change(somebody(), {
-      camera: coin(), open: coin(), screen: random.below(6) === 0, permission: { canPublish: random.below(6) > 0 },
+      camera: coin(), open: coin(), screen: random.below(6) === 0,
+      permission: { canPublish: random.below(6) > 0, canUpdateMetadata: random.below(4) === 0 },
       state: random.below(5) === 0 ? ParticipantState.DISCONNECTED : 0,
       attributes: random.pick([
         {}, { handRaisedAt: "2026-01-01T10:00:00Z" }, { "maille.interpreter": "true" }, { "maille.role": "host" },
-        { "maille.webinar": "audience" }, { "maille.webinar": "presenter" },
+        { "maille.webinar": "audience" }, { "maille.webinar": "presenter" }, { "maille.companion": somebody() },
+        { "maille.companion": "true", handRaisedAt: "2026-01-01T10:00:00Z" }, { "maille.private_chat_off": "true" },
       ]),
     }),
     speak: () => call.speak(somebody()),
@@ -53,11 +67,32 @@ function actions(call, random) {
     hear: () => call.update(receiveMessage, message()),
     remove: () => call.update(removeMessage, message()),
     type: () => call.update(editDraft, "x".repeat(random.pick([0, 5, 9000]))),
+    address() {
+      call.update(openPanel, "chat");
+      element("recipient").onchange({ target: { value: random.pick(["everyone", "hosts", `person ${somebody()}`]) } });
+    },
+    attach: () => call.update(attachFile, new File(["x"], "a.png")),
+    send() {
+      const text = `for ${element("recipient").value}`;
+      call.update(editDraft, text);
+      element("say").onsubmit({ preventDefault() {} });
+    },
+    transfer() {
+      const [key] = [...call.state.chat.transfers].find(([, { status }]) => status === "running") ?? [];
+      if (coin()) call.update(uploaded, key, file());
+      else call.update(transferFailed, key, "Failed");
+    },
     react: () => call.update(showReaction, somebody(), "red-heart"),
     transcribe: () => call.update(setTranscription, { state: random.pick(["running", "down", "stopped"]) }),
     subtitle: () => call.update(addSegments, somebody(), [{ id: String(random.below(5)), text: "Words" }]),
     move: () => call.join(info("me", { sid: `PA_${call.now}` }), crowd(random.below(20)),
       { name: random.pick(["main", "group"]) }),
+    sit() {
+      call.update(chooseCompanion, true);
+      call.update(chooseRoomDevice, somebody());
+      call.update(limitCompanion, random.pick(["", "main"]));
+    },
+    muteSpeaker: () => call.update(muteSpeaker, coin()),
     wait: () => call.wait(random.pick([100, 3000, 40_000])),
   };
 }
@@ -80,14 +115,48 @@ function check(call) {
     assert(!width || !window.hidden || window.floating, "a background tab receives video");
   }
   assert(stage.tiles.every(({ received, sid }) => !received || !sid || stage.sizes.has(sid)), "a tile gets no video");
+  checkReaders(call);
+  checkSilence(call, ids);
+}
+
+/** The text of each sent message says what the composer showed. */
+function checkReaders(call) {
+  for (const { packets } of call.effects.filter(({ type }) => type === "deliver")) {
+    const [, shown, identity] = Buffer.from(packets[1].streamChunk.content).toString().split(" ");
+    for (const { destinationIdentities: to = [] } of packets) {
+      assert((shown === "everyone") === !to.length && (!identity || `${to}` === identity), `${shown} became [${to}]`);
+    }
+    call.sent.add(shown);
+  }
+  const { messages, transfers } = call.state.chat;
+  assert(messages.every(({ key, delivery }) => (delivery === "uploading") === Boolean(transfers.get(key)?.source)),
+    "an upload has no message, or a message waits for none");
+}
+
+function checkSilence(call, ids) {
+  const { stage, preferences } = call.state, companion = isCompanion(call.state), effects = call.effects.splice(0);
+  call.audioOn = effects.findLast(({ type }) => type === "receiveAudio")?.on ?? call.audioOn ?? true;
+  call.closed = effects.findLast(({ event }) => event?.type === "companion")?.event.on ?? call.closed ?? false;
+  assert(call.audioOn !== companion && call.closed === companion, "the audio or the microphone ignores the mode");
+  const tones = call.state.effects.filter(({ type }) => type === "cue" || type === "chime");
+  assert(!(companion || preferences.speakerMuted) || !tones.length, "a silent page plays a tone");
+  assert(companion === ids.includes("companion-stop"), "a companion has no way back");
+  assert(companion || preferences.speakerMuted === ids.includes("speaker-unmute"), "a muted speaker is not shown");
+  assert(!companion || stage.tiles.every(({ received, screen, participant }) =>
+    !received || screen || participant.interpreter), "a companion receives a camera");
+  assert([...call.state.room.participants.values()].every((participant) =>
+    !participant.companion || !participant.hand || participant === call.state.room.self
+    || stage.allTiles.has(participant.identity)), "a companion's hand has no tile");
 }
 
 test("the screen can be drawn after any sequence of events, agrees with the room, and comes to rest", () => {
+  const sent = new Set();
   for (let seed = 1; seed <= SEEDS; seed++) {
     const random = seeded(seed), call = new TestCall(crowd(random.below(20)));
-    Object.assign(call, { extension: {}, parts: () => ({}), attempt: (action) => action(), react() {} });
+    Object.assign(call, { extension: {}, parts: () => ({}), attempt: (action) => action(), react() {}, sent });
+    call.update(enableFiles, 1000);
     const act = actions(call, random);
-    const weights = { ...Object.fromEntries(Object.keys(act).map((name) => [name, 1])), click: 6, change: 4 };
+    const weights = { ...Object.fromEntries(Object.keys(act).map((name) => [name, 1])), click: 8, change: 5, send: 2 };
     for (let step = 0; step < STEPS; step++) {
       const name = random.weighted(weights);
       assert.doesNotThrow(() => check(call, act[name]()), `seed ${seed}, step ${step}: ${name}`);
@@ -96,4 +165,5 @@ test("the screen can be drawn after any sequence of events, agrees with the room
     call.wait(60_000);
     assert.deepEqual([call.notices, call.state.wakeAt], [[], Infinity], `seed ${seed}`);
   }
+  assert.deepEqual([...sent].sort(), ["everyone", "hosts", "person"]);
 });

@@ -10,6 +10,8 @@ import { seeded } from "../lib/random.mjs";
 
 const KINDS = ["microphone", "camera", "speaker"];
 const ACTIONS = { finish: 16, wait: 5, press: 8, choose: 3, replug: 3, network: 3, say: 3, crash: 2, sleep: 1, moderate: 1, forbid: 1, background: 1, glitch: 1, jam: 1, filter: 2, breakFilter: 1 };
+/** These have their own runs, because a companion would leave the microphone untested for half of the time. */
+const HYBRID_ACTIONS = { ...ACTIONS, changeSeat: 3, switchProcessing: 2 };
 const STEPS = 120, SETTLE_S = 12;
 
 class World {
@@ -24,6 +26,8 @@ class World {
   /** The devices that the user has selected or been told of. */
   announced = { microphone: "laptop", camera: "laptop" };
   operations = [];
+  companion = false;
+  unprocessed = false;
   online = true;
   lostAt = 0;
   sequence = 0;
@@ -46,6 +50,10 @@ class World {
     const { state, effects } = this.step(this.state, event, this.now);
     this.state = state;
     for (const effect of effects) this[effect.type](effect);
+    const microphones = [...this.tracks.values()].filter(({ input }) => input === "microphone");
+    assert(!this.companion || !microphones.length, "companion: a microphone is open");
+    assert(state.suspended || microphones.every(({ unprocessed, filtered }) =>
+      unprocessed === this.unprocessed && !(unprocessed && filtered)), "processing: the setting is ignored");
     for (const [name, { wanted, problem }] of Object.entries(state.inputs)) {
       const running = [...this.tracks.values()].filter(({ input }) => input === name).length;
       assert(!wanted || name in this.consent, `consent: the ${name} is on, but the user has not turned it on`);
@@ -68,12 +76,13 @@ class World {
 
   // The model's effects.
 
-  open({ input, capture, device, filtered }) {
+  open({ input, capture, device, filtered, unprocessed }) {
+    assert(!this.companion || input !== "microphone", "companion: a microphone is requested");
     this.operations.push(() => {
       if (this.jammed && filtered) return this.dispatch({ type: "filterFailed", input, capture });
       if (this.jammed) return this.dispatch({ type: "openFailed", input, problem: `${input}Busy` });
       if (!this.present.includes(device)) device = "laptop";
-      this.tracks.set(capture, { input, device, filtered });
+      this.tracks.set(capture, { input, device, filtered, unprocessed });
       this.dispatch({ type: "opened", input, device, label: device });
       const substitute = this.tracks.has(capture) && input in this.consent && device !== (this.chosen[input] ?? "laptop");
       assert(!substitute || this.announced[input] === device, `fallback: no notice names the new ${input}`);
@@ -136,7 +145,7 @@ class World {
 
   press() {
     const input = this.random.pick(INPUTS), on = !this.state.inputs[input].wanted;
-    if (on) this.consent[input] = this.now;
+    if (on && !(this.companion && input === "microphone")) this.consent[input] = this.now;
     else delete this.consent[input];
     this.dispatch({ type: "want", input, on });
   }
@@ -165,6 +174,13 @@ class World {
     const input = this.random.pick(["camera", "microphone"]);
     this.dispatch({ type: "filter", input, on: this.filters[input] = !this.filters[input] });
   }
+
+  changeSeat() {
+    delete this.consent.microphone;
+    this.dispatch({ type: "companion", on: this.companion = !this.companion });
+  }
+
+  switchProcessing() { this.dispatch({ type: "unprocessed", on: this.unprocessed = !this.unprocessed }); }
 
   breakFilter() {
     for (const [capture, { input, filtered }] of [...this.tracks]) if (filtered) this.dispatch({ type: "filterFailed", input, capture });
@@ -196,7 +212,7 @@ class World {
 
   say() {
     const text = `message ${this.said.length}`;
-    this.outbox.add(text, write(text, text, this.now));
+    this.outbox.add(text, write({ id: text, text }, this.now));
     this.said.push(text);
     if (this.lostAt === undefined) this.outbox.flush(this.now);
     if (this.optimistic) this.outbox.acknowledge(this.sequence);
@@ -232,8 +248,8 @@ class World {
 }
 
 /** Plays one seed, and throws at the first violation. defect replaces a part of the page, to test this simulation. */
-export function simulate(seed, defect = {}) {
+export function simulate(seed, { hybrid, ...defect } = {}) {
   const world = new World(seed, defect);
-  for (let i = 0; i < STEPS; i++) world[world.random.weighted(ACTIONS)]();
+  for (let i = 0; i < STEPS; i++) world[world.random.weighted(hybrid ? HYBRID_ACTIONS : ACTIONS)]();
   world.settle();
 }

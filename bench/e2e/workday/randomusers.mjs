@@ -5,9 +5,11 @@
 // - Nothing is sent unless the user chose it and the button says so.
 // - Audio plays on the chosen speaker, and a lost device is replaced with a notice.
 // - The meeting returns with the network, and chat that is shown as sent arrives.
+// - A private message reaches nobody else, and a file arrives whole.
 // - Errors are in the user's language.
 // - Controls stay in place, nothing overlaps, and a typist keeps the focus and the draft.
 import { setTimeout as sleep } from "node:timers/promises";
+import { address, chatText, fetchFile, sendFile } from "../hybrid/chatting.mjs";
 import { strings } from "../lib/texts.mjs";
 import { open } from "../lib/browser.mjs";
 import { assert, until } from "../lib/check.mjs";
@@ -24,7 +26,7 @@ const SEEDS = Array.from({ length: LAST - FIRST + 1 }, (_, i) => FIRST + i);
 const USERS = { odd: (seed) => seed % 2 === 1, even: (seed) => seed % 2 === 0, firefox: (seed) => seed % 5 === 0 };
 const ACTIONS = {
   press: 8, choose: 4, replug: 3, say: 4, hear: 2, typeOutside: 1, refuseScreen: 1, doubleClick: 3, back: 2, draft: 2,
-  secondTab: 1, hand: 1,
+  secondTab: 1, hand: 1, whisper: 2, file: 2, saveChat: 1, sitDown: 1, muteSpeaker: 1, background: 1, rename: 1,
 };
 const FAULTS = { outage: 3, sleep: 2, reload: 2, crash: 3 };
 const ACTIONS_PER_PHASE = 4, PAUSE_LIMIT_MS = 300;
@@ -38,6 +40,11 @@ const UNHEARD = selections(Object.keys(USERS).map((name) => `${name} (invité)`)
   .map((names) => strings.fr.unheard.replace("{names}", new Intl.ListFormat("fr").format(names)));
 const TEXTS = [...Object.values(strings.fr).filter((text) => typeof text === "string"), ...UNHEARD]
   .sort((a, b) => b.length - a.length);
+
+/** In bytes. It takes a few requests. */
+const FILE_SIZE = 20_000;
+/** In ms: the rate at which a node renames a participant. */
+const RENAME_INTERVAL = 30_000;
 
 const messages = (page, selector) => page.$$eval(`#messages ${selector} .body`, (bodies) => bodies.map((body) => body.textContent));
 
@@ -60,9 +67,14 @@ class User {
   #addressed = [];
   #shownAsSent = new Set();
   #offline = false;
+  /** The texts of the messages with a file, which has the same name. */
+  #files = new Set();
+  /** What needs a settled page, and so waits for the end of the burst. */
+  #postponed = new Set();
+  #renamedAt = 0;
 
   constructor(office, colleague, name) {
-    Object.assign(this, { office, colleague, name });
+    Object.assign(this, { office, colleague, name, shownName: name });
   }
 
   async start(ctx) {
@@ -83,8 +95,9 @@ class User {
       document.getElementById("name").value = name;
       [...document.querySelectorAll("#region-list label")].find((label) => label.textContent.includes("Lyon"))?.click();
       document.getElementById("go").click();
-    }, this.name);
+    }, this.shownName);
     await shows(this.page, "#meeting");
+    await address(this.page, strings.fr.to_everyone);
     this.#addressed = [];
   }
 
@@ -104,9 +117,57 @@ class User {
       else if (action === "back") await this.#back();
       else if (action === "draft") await this.#draft(text);
       else if (action === "secondTab") await this.#secondTab();
+      else if (action === "whisper") await this.#whisper();
+      else if (action === "file") await this.#sendFile(text);
+      else if (action === "background" || action === "rename") this.#postponed.add(action);
       else await this.#desk(action);
       await sleep(below(PAUSE_LIMIT_MS));
     }
+  }
+
+  async #whisper() {
+    await address(this.page, "colleague");
+    await say(this.page, `whispered by ${this.name} ${this.#count++}`);
+    await address(this.page, strings.fr.to_everyone);
+  }
+
+  #sendFile(text) {
+    this.#files.add(text);
+    return sendFile(this.page, { name: `${text}.txt`, content: "x", repeat: FILE_SIZE }, text);
+  }
+
+  /** Returns what is wrong with the files that are shown as sent, and with the private messages. */
+  async #chatFaults() {
+    const faults = [];
+    for (const text of [...this.#files].filter((file) => this.#shownAsSent.has(file))) {
+      const { size } = await fetchFile(this.colleague.view.page, `${text}.txt`);
+      if (size !== FILE_SIZE) faults.push(`chat: ${text}.txt has ${size} bytes`);
+    }
+    this.#files.clear();
+    const overheard = [...(await chatText(this.page)).matchAll(/whispered by (\w+)/g)]
+      .filter(([, by]) => by !== this.name);
+    return [...faults, ...overheard.map(([text]) => `chat: overheard "${text}"`)];
+  }
+
+  async #settle() {
+    const check = async () => (await this.#unsettled()).join("\n") || true;
+    return until("the page settles", 6, check).then(() => [], (err) => [err.message]);
+  }
+
+  /** The colleague must find the user under the new name, and get a camera with a background. */
+  async #doPostponed() {
+    const { page } = this, renames = this.#postponed.delete("rename") && Date.now() - this.#renamedAt > RENAME_INTERVAL;
+    const background = this.#postponed.delete("background");
+    if (renames) {
+      this.shownName = `${this.name} ${this.#count++}`;
+      this.#renamedAt = Date.now();
+      await this.#desk("rename", strings.fr.renameSelf, this.shownName);
+      await until("the dialog closes", 5, () => page.evaluate(() => !document.getElementById("new-name")));
+    }
+    if (background) await this.#desk("background", "office");
+    const faults = renames || background ? await this.#settle() : [];
+    if (background) await this.#desk("background", "none");
+    return faults;
   }
 
   async #doubleClick(input) {
@@ -146,7 +207,8 @@ class User {
   }
 
   async #noteSent() {
-    for (const text of await messages(this.page, ".mine:not([data-delivery=pending])")) this.#shownAsSent.add(text);
+    const settled = ".mine:not([data-delivery=pending], [data-delivery=uploading])";
+    for (const text of await messages(this.page, settled)) this.#shownAsSent.add(text);
   }
 
   async #suffer(fault, random) {
@@ -177,7 +239,9 @@ class User {
     if (own.length) return own;
     await this.#noteSent();
     const wanted = Object.entries(await this.#desk("wanted")).flatMap(([input, on]) => (on ? input : [])).sort();
-    const [arrived, there, here] = await all([this.colleague.do(5, arriving, this.name), messages(this.colleague.view.page, ""), messages(this.page, "")]);
+    const [arrived, there, here] = await all([
+      this.colleague.do(5, arriving, this.shownName), messages(this.colleague.view.page, ""), messages(this.page, ""),
+    ]);
     const missing = (texts, log) => texts.filter((text) => log.filter((line) => line === text).length !== 1).map((text) => `chat: "${text}" did not arrive once`);
     return [...missing([...this.#shownAsSent], there), ...missing(this.#addressed, here), ...(`${arrived}` === `${wanted}` ? [] : [`media: [${arrived}] arrive instead of [${wanted}]`])];
   }
@@ -187,7 +251,8 @@ class User {
     await this.#act(random);
     await this.#suffer(fault, random);
     await this.#act(random);
-    const unsettled = await until("the page settles", 6, async () => (await this.#unsettled()).join("\n") || true).then(() => [], (err) => [err.message]);
+    const unsettled = await this.#settle();
+    if (!unsettled.length) unsettled.push(...await this.#chatFaults(), ...await this.#doPostponed());
     const violations = [
       ...await this.#desk("violations"), ...await this.page.evaluate(() => window.layoutFaults()), ...unsettled,
     ];
@@ -201,6 +266,7 @@ class User {
 async function run(ctx) {
   const office = await openOffice(ctx, {
     regions: ["paris", "lyon", "nice"], clientSites: ["chromium", ...Object.keys(USERS)], firefoxEnv: await startAudioServer(ctx),
+    settings: () => ({ meetings: { enabled: true, chat_file_mb: 1 } }),
   });
   // Wide enough for every camera and screen.
   const colleague = await office.enter("colleague", { context: { viewport: { width: 1500, height: 1200 }, deviceScaleFactor: 0.3 } });

@@ -118,6 +118,8 @@ func (p *Page) View() (v history.Event, open bool) {
 func Summarize(info *livekit.ParticipantInfo) history.Participant {
 	p := history.Participant{Identity: info.GetIdentity(), Sid: info.GetSid(), Muted: make(map[string]bool), State: map[string]string{
 		"role": info.GetAttributes()["role"], "metadata": info.GetMetadata(), "permission": fmt.Sprint(info.GetPermission().GetCanUpdateMetadata()),
+		history.OwnName: info.GetName(), history.Companion: info.GetAttributes()[livekit.CompanionAttribute],
+		history.PrivateChat: fmt.Sprint(info.GetAttributes()[livekit.PrivateChatOffAttribute] == ""),
 	}}
 	for _, t := range info.GetTracks() {
 		if t.Type == video {

@@ -4,7 +4,7 @@ import "slices"
 
 func (c *checker) checkCalls() {
 	for _, call := range c.events[Call] {
-		if call.Error != "" {
+		if call.Error != "" || call.Name == Rename { // which has its own invariant
 			continue
 		}
 		if call.Name == "UpdateRoomMetadata" {

@@ -36,6 +36,8 @@ const (
 	Audience     Invariant = "audience"     // the audience of a webinar publishes nothing
 	ChatHistory  Invariant = "chat history" // every node returns the messages that were accepted
 	Groups       Invariant = "groups"       // everyone is in the room to which the host has sent them
+	Companions   Invariant = "companions"   // a companion stays one, and enters no group without accepting
+	Names        Invariant = "names"        // a new name lasts, and the attendance list has the names that were used
 	Ballots      Invariant = "ballots"      // an acknowledged ballot counts once, unless its vote is cancelled
 	Line         Invariant = "line"         // a call to a SIP line reaches the one node that reports it as registered
 	Closing      Invariant = "closing"      // an empty room closes on time

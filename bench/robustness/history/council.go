@@ -70,6 +70,9 @@ func (c *checker) checkEnding(s Event) {
 
 func (c *checker) checkAssignment(call, s Event) {
 	room, known := s.Entries["room/"+call.Identity]
+	if GroupNumber(room) == "" && c.mayBeInvited(call) {
+		return
+	}
 	if known && c.applies(Groups, "") && !c.explains(call, GroupNumber(room)) {
 		c.violated(Groups, "%s was sent to group %q at %d, but belongs in %s on %s", call.Identity, call.Value, call.At,
 			room, s.Node)

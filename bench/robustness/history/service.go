@@ -13,11 +13,12 @@ const KeepMessage = "KeepMessage"
 
 // What a host can switch.
 const (
-	Locked     = "locked"
-	Recording  = "recording"
-	Transcript = "transcript"
-	Webinar    = "webinar"
-	Shared     = "shared" // a file has a link
+	Locked      = "locked"
+	Recording   = "recording"
+	Transcript  = "transcript"
+	Webinar     = "webinar"
+	Shared      = "shared" // a file has a link
+	PrivateChat = "private chat"
 )
 
 func (c *checker) checkService() {
@@ -47,6 +48,8 @@ func (c *checker) checkService() {
 		}
 		c.checkFiles(s)
 		c.checkCouncil(s)
+		c.checkPrivateChat(s)
+		c.checkListedNames(s)
 		if s.Entries[Webinar] == "true" {
 			c.checkAudience()
 		}
@@ -89,6 +92,10 @@ func (c *checker) checkHostAction(call, s Event) {
 		}
 	case SendToGroup:
 		c.checkAssignment(call, s)
+	case Rename:
+		c.checkRename(call, s)
+	case SitAtTable:
+		c.checkCompanion(call, s)
 	case CastBallot:
 		c.checkBallot(call, s)
 	case Toggle:

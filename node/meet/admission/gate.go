@@ -80,6 +80,7 @@ func (s *Service) CheckJoin(j *signal.Join) error {
 	}
 	j.Claims = j.Claims.Clone()
 	credentials.Grant(j.Claims, c.Controls, c.Standing)
+	credentials.DescribeCompanion(j.Claims.Attributes, s.api.Decisions.Companion(c.Controls, j.Claims.Identity))
 	j.Amend = func(p *livekit.ParticipantInfo) {
 		credentials.Describe(p.Attributes, c.Controls, c.Standing)
 		credentials.DropLoweredHand(p.Attributes, c.Standing)

@@ -14,7 +14,6 @@ import (
 	"maille/node/meet/directory"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
-	"maille/node/web"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
@@ -126,13 +125,10 @@ func (s *Service) enter(c *webapi.Call) (any, error) {
 		Affiliation: p.Affiliation, SignIn: credentials.SealSignIn(m, p.Session),
 	}
 	claims := &auth.Claims{
-		Identity: p.Identity(m), Name: p.Name, Attributes: seat.Attributes(),
+		Identity: p.Identity(m), Name: p.DisplayName(), Attributes: seat.Attributes(),
 		Video: &auth.Grants{RoomJoin: true, Room: c.Here}, User: p.User,
 	}
 	claims.Attributes[livekit.NameAttribute] = p.Name
-	if p.Attendee.Kind() == rights.Guest { // the name is all that recordings, transcripts and other clients show
-		claims.Name = web.LanguageOf(p.Language).Text("guestName", "{name}", p.Name)
-	}
 	if m.Attendance {
 		claims.Attributes[livekit.AttendanceAttribute] = "true"
 	}

@@ -76,6 +76,7 @@ func (s *Service) CheckCaller(room string, p *livekit.ParticipantInfo) (seated, 
 	c.Proof.JoinedMs, c.Proof.SeenMs = seat.AdmittedMs, rights.Connected
 	credentials.Permit(p.Permission, c.Controls, c.Standing)
 	credentials.Describe(p.Attributes, c.Controls, c.Standing)
+	credentials.NameCaller(p, c.Standing.Name.GetName())
 	verdict := c.Controls.Decide(c.Standing, c.Proof, s.api.Now())
 	return true, verdict == rights.Held, verdict != rights.Held && verdict != rights.Admitted
 }

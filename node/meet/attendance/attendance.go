@@ -1,4 +1,5 @@
-// Package attendance keeps the attendance lists of meetings.
+// Package attendance keeps the attendance lists of meetings. It also renames participants (rename.go), because a list
+// must have each name under which they took part.
 package attendance
 
 import (
@@ -15,6 +16,7 @@ import (
 	"maille/node/store"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
+	"maille/relay/leaky"
 )
 
 const day = 24 * time.Hour
@@ -27,6 +29,8 @@ var visitKind = store.Kind{
 const (
 	// visitLimit is the number of sessions in one meeting's list.
 	visitLimit = 10_000
+	// formerNameLimit covers a few corrections, and keeps a visit with the longest names below 2 kB.
+	formerNameLimit = 5
 	// gapKey replaces the sid in the key of an entry that says that sessions are missing.
 	gapKey = "/gap"
 )
@@ -40,6 +44,7 @@ type Service struct {
 	rooms      webapi.Rooms
 	visits     *store.Table[*meetpb.Visit]
 	heartbeats *store.Table[*meetpb.Heartbeat]
+	renames    leaky.Keyed
 	run        string // tells this process's heartbeats from those before a crash
 }
 
@@ -48,6 +53,7 @@ func New(rt *webapi.Router, rooms webapi.Rooms) *Service {
 	byMeeting := func(v *meetpb.Visit) []string { return []string{v.Meeting} }
 	return &Service{
 		api: rt, rooms: rooms, run: rand.Text(),
+		renames:    leaky.Keyed{Rate: renameRate, Burst: renameBurst, MaxKeys: webapi.LimiterSize},
 		visits:     store.NewTable(rt.Deps.Store, visitKind, byMeeting),
 		heartbeats: store.NewTable[*meetpb.Heartbeat](rt.Deps.Store, heartbeatKind, nil),
 	}
@@ -55,6 +61,7 @@ func New(rt *webapi.Router, rooms webapi.Rooms) *Service {
 
 // Serve registers the routes.
 func (s *Service) Serve() {
+	s.api.Meeting("POST /name", s.rename)
 	s.api.Meeting("GET /attendance", s.list)
 	s.api.Meeting("DELETE /attendance", func(c *webapi.Call) (any, error) {
 		s.Erase(c.Meeting.Id)
@@ -69,17 +76,17 @@ func (s *Service) retention() time.Duration {
 // Exists reports whether a meeting has a list.
 func (s *Service) Exists(id string) bool { return s.visits.Count(id) > 0 }
 
-// Note is called when a participant joins, and again with the Unix time at which they have left.
+// Note is called when a participant joins or is renamed, and again with the Unix time at which they have left.
 func (s *Service) Note(id string, p *livekit.ParticipantInfo, leftS int64) {
 	if p.Attributes[livekit.AttendanceAttribute] == "" || s.api.Directory.Deleted(id) {
 		return
 	}
 	seat, _ := credentials.SeatOf(p.Attributes)
 	key, visit := id+"/"+p.Sid, &meetpb.Visit{
-		Meeting: id, Attendee: string(seat.Attendee), Name: cmp.Or(p.Attributes[livekit.NameAttribute], p.Name),
-		JoinedS: p.JoinedAt, LeftS: leftS,
+		Meeting: id, Attendee: string(seat.Attendee), Name: listedName(p), JoinedS: p.JoinedAt, LeftS: leftS,
 	}
 	old, known := s.visits.Get(key)
+	visit.FormerNames = formerNames(old, visit.Name)
 	if m := s.api.Directory.Get(id); m != nil {
 		if !known && s.api.Checker.OfSeat(m, seat).Revoked { // an erasure has overtaken the departure that it caused
 			return
@@ -92,6 +99,26 @@ func (s *Service) Note(id string, p *livekit.ParticipantInfo, leftS int64) {
 	if err := s.visits.PutFor(key, visit, s.retention()); err != nil {
 		s.api.Deps.Log.Warn("a participant is missing from an attendance list", "meeting", id, "err", err)
 	}
+}
+
+// listedName keeps a caller's digits, which show whom a host has named. A guest's mark is in Visit.Attendee.
+func listedName(p *livekit.ParticipantInfo) string {
+	if p.Kind == livekit.ParticipantInfo_SIP {
+		return p.Name
+	}
+	return cmp.Or(p.Attributes[livekit.NameAttribute], p.Name)
+}
+
+// formerNames returns those of a visit, which may be nil, once it has a name. Beyond the limit it keeps the first,
+// under which the participant was admitted, and the latest ones.
+func formerNames(old *meetpb.Visit, name string) []string {
+	former := slices.DeleteFunc(append(slices.Clone(old.GetFormerNames()), old.GetName()), func(other string) bool {
+		return other == "" || other == name
+	})
+	if excess := len(former) - formerNameLimit; excess > 0 {
+		return slices.Delete(former, 1, 1+excess)
+	}
+	return former
 }
 
 func (s *Service) list(c *webapi.Call) (any, error) {

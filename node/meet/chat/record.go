@@ -20,6 +20,8 @@ const (
 	messageIDLimit = 40
 	// textLimit is what is kept of one message, in characters.
 	textLimit = 5000
+	// fileLimit is the size of an attachment's description, in bytes. The page's are shorter.
+	fileLimit = 1 << 10
 	// A node keeps messageRate messages of one participant per second. The burst exceeds the page's outbox.
 	messageRate, messageBurst = 5, 50
 )
@@ -33,6 +35,9 @@ func (s *Service) Record(c events.Chat) {
 	m := &meetpb.ChatMessage{
 		Id: c.ID, Identity: c.Sender.Identity, Name: c.Sender.Name, Text: webapi.Truncate(c.Text, textLimit),
 		SentMs: now.Add(-c.Age).UnixMilli(),
+	}
+	if len(c.File) <= fileLimit {
+		m.File = c.File
 	}
 	if m.Text != c.Text {
 		m.Text += "…"
@@ -64,16 +69,16 @@ func (s *Service) add(room string, m *meetpb.ChatMessage, earlier []copied) erro
 // displaced returns the index of the message that must make room for a new one, or -1. It is the oldest of the person
 // who exceeds their fairShare the most, so that nobody can erase what the others wrote. Otherwise it is the oldest.
 func displaced(next *meetpb.ChatMessage, earlier []copied) int {
-	size := len(next.Text)
+	size := sizeOf(next)
 	for _, row := range earlier {
-		size += len(row.Value.Text)
+		size += sizeOf(row.Value)
 	}
 	if size <= sizeLimit && len(earlier) < messageLimit {
 		return -1
 	}
 	shareOf := func(m *meetpb.ChatMessage) float64 {
 		if size > sizeLimit {
-			return float64(len(m.Text)) / sizeLimit
+			return float64(sizeOf(m)) / sizeLimit
 		}
 		return 1.0 / messageLimit
 	}
@@ -87,6 +92,8 @@ func displaced(next *meetpb.ChatMessage, earlier []copied) int {
 	}
 	return oldest
 }
+
+func sizeOf(m *meetpb.ChatMessage) int { return len(m.Text) + len(m.File) }
 
 // authorOf is the same for all tabs of a person.
 func authorOf(m *meetpb.ChatMessage) string {

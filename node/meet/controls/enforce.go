@@ -3,7 +3,6 @@ package controls
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -141,15 +140,35 @@ func (s *Service) enforce(ctx context.Context, m *meetpb.Meeting, seated []webap
 		if standing.FormerHost && !controls.InForce(standing.Admission) { // so that they can reload, like the others
 			err = s.api.Decisions.Admit(ctx, controls, seat.Attendee.As(rights.User))
 		}
-		permitted := credentials.Permit(p.Permission, controls, standing)
-		described := credentials.Describe(maps.Clone(p.Attributes), controls, standing)
-		if !permitted && !described {
+		update := corrections(controls, standing, s.api.Decisions.Companion(controls, p.Identity), p)
+		if update == nil {
 			return err
 		}
-		_, updateErr := api.UpdateParticipant.Call(ctx, s.opts.Rooms.Call, &livekit.UpdateParticipantRequest{
-			Room: p.Room, Identity: p.Identity, Permission: p.Permission,
-			Attributes: credentials.Described(controls, standing),
-		})
+		_, updateErr := api.UpdateParticipant.Call(ctx, s.opts.Rooms.Call, update)
 		return cmp.Or(updateErr, err)
 	})
+}
+
+// corrections returns the request that makes a participant match the decisions, or nil if they do. companion is the
+// choice of their tab, or nil.
+func corrections(
+	c rights.Controls, s rights.Standing, companion *meetpb.Decision, p webapi.Occupant,
+) *livekit.UpdateParticipantRequest {
+	q := &livekit.UpdateParticipantRequest{
+		Room: p.Room, Identity: p.Identity, Permission: p.Permission, Attributes: credentials.Described(c, s),
+	}
+	if companion != nil {
+		q.Attributes[livekit.CompanionAttribute] = credentials.CompanionValue(companion)
+	}
+	if name := s.Name.GetName(); name != "" {
+		q.Name, q.Attributes[livekit.NameAttribute] = credentials.CallerName(p.ParticipantInfo, name), name
+	}
+	differs := credentials.Permit(q.Permission, c, s)
+	for name, value := range q.Attributes {
+		differs = differs || p.Attributes[name] != value
+	}
+	if !differs && (q.Name == "" || q.Name == p.Name) {
+		return nil
+	}
+	return q
 }

@@ -71,6 +71,7 @@ func (s *Service) Serve() {
 	s.api.Meeting("POST /webinar", s.setWebinar)
 	s.api.Meeting("POST /chat/history", s.shareChat)
 	s.api.Meeting("POST /chat/mode", s.setChatMode)
+	s.api.Meeting("POST /chat/private", s.allowPrivateChat)
 	s.api.Meeting("POST /floor", s.giveFloor)
 	s.api.Meeting("POST /cohost", s.nameCohost)
 	s.api.Meeting("POST /interpreter", s.nameInterpreter)

@@ -32,6 +32,14 @@ func (s *Service) shareChat(c *webapi.Call) (any, error) {
 	return nil, s.preset(c, map[string]bool{decisions.AboutChat: on})
 }
 
+func (s *Service) allowPrivateChat(c *webapi.Call) (any, error) {
+	_, on, err := c.Toggle()
+	if err != nil {
+		return nil, err
+	}
+	return nil, s.preset(c, map[string]bool{decisions.AboutPrivateChat: on})
+}
+
 func (s *Service) setChatMode(c *webapi.Call) (any, error) {
 	var q struct{ Mode rights.ChatMode }
 	decided := make(map[string]bool)

@@ -1,6 +1,7 @@
 package credentials
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"maille/node/auth"
 	"maille/node/meet/rights"
 	"maille/proto/livekit"
+	meetpb "maille/proto/meet"
 )
 
 // The values of livekit.AffiliationAttribute.
@@ -87,7 +89,7 @@ func DropLoweredHand(attributes map[string]string, s rights.Standing) {
 	}
 }
 
-// Described returns the attributes that follow from an attendee's current role. An empty value means none.
+// Described returns the attributes that follow from the hosts' decisions. An empty value means none.
 func Described(c rights.Controls, s rights.Standing) map[string]string {
 	role, part := c.Role(s), ""
 	switch {
@@ -97,22 +99,41 @@ func Described(c rights.Controls, s rights.Standing) map[string]string {
 	default:
 		part = livekit.Audience
 	}
-	interpreter := ""
-	if c.InForce(s.Interpreter) {
-		interpreter = "true"
-	}
 	return map[string]string{
-		livekit.RoleAttribute: string(role), livekit.WebinarAttribute: part, livekit.InterpreterAttribute: interpreter,
+		livekit.RoleAttribute: string(role), livekit.WebinarAttribute: part,
+		livekit.InterpreterAttribute:    flag(c.InForce(s.Interpreter)),
+		livekit.PrivateChatOffAttribute: flag(!c.AllowsPrivateChat()),
 	}
 }
 
-// Describe applies Described to attributes, and reports whether that has changed them.
-func Describe(attributes map[string]string, c rights.Controls, s rights.Standing) (changed bool) {
+func flag(on bool) string {
+	if on {
+		return "true"
+	}
+	return ""
+}
+
+// CompanionValue returns the value of livekit.CompanionAttribute for a tab's choice. An empty value means none.
+func CompanionValue(choice *meetpb.Decision) string {
+	return cmp.Or(choice.GetWith(), flag(choice.GetOn()))
+}
+
+// DescribeCompanion applies a tab's choice to attributes. It leaves them unchanged for nil, because this node may not
+// have received the choice yet.
+func DescribeCompanion(attributes map[string]string, choice *meetpb.Decision) {
+	switch {
+	case choice.GetOn():
+		attributes[livekit.CompanionAttribute] = CompanionValue(choice)
+	case choice != nil:
+		delete(attributes, livekit.CompanionAttribute)
+	}
+}
+
+// Describe applies Described to attributes.
+func Describe(attributes map[string]string, c rights.Controls, s rights.Standing) {
 	for name, value := range Described(c, s) {
-		changed = changed || attributes[name] != value
 		if delete(attributes, name); value != "" {
 			attributes[name] = value
 		}
 	}
-	return changed
 }

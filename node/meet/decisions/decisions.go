@@ -47,20 +47,22 @@ const commitTimeout = time.Second
 // The subjects of decisions, which are part of their keys. Each decision has its own key, so that hosts on different
 // nodes do not overwrite each other.
 const (
-	AboutLock       = "lock"
-	AboutScreening  = "screening"
-	AboutScreens    = "screens"
-	AboutWebinar    = "webinar"
-	AboutChat       = "chat" // late joiners see earlier messages
-	AboutReopening  = "reopened"
-	aboutChatClosed = "chat-closed"
-	aboutChatOff    = "chat-off"
+	AboutLock        = "lock"
+	AboutScreening   = "screening"
+	AboutScreens     = "screens"
+	AboutWebinar     = "webinar"
+	AboutChat        = "chat" // late joiners see earlier messages
+	AboutReopening   = "reopened"
+	AboutPrivateChat = "private-chat"
+	aboutChatClosed  = "chat-closed"
+	aboutChatOff     = "chat-off"
 	// These are followed by an attendee.
 	AboutRemoval     = "removed/"
 	AboutCohost      = "cohost/"
 	AboutScreen      = "screen/"
 	AboutFloor       = "floor/"
 	AboutInterpreter = "interpreter/"
+	AboutName        = "name/"
 	aboutPresence    = "present/"
 	// aboutFinish is followed by the SID of a room that has closed.
 	aboutFinish = "finished/"
@@ -69,6 +71,7 @@ const (
 // Store is safe for concurrent use.
 type Store struct {
 	table, admissions, hands, assignments *store.Table[*meetpb.Decision]
+	companions                            *store.Table[*meetpb.Decision]
 	moves                                 *store.Table[*meetpb.Move]
 	groups                                *store.Table[*meetpb.Groups]
 	now                                   func() time.Time
@@ -81,6 +84,7 @@ func Open(s *store.Store, now func() time.Time) *Store {
 		admissions:  store.NewTable[*meetpb.Decision](s, admissionKind, nil),
 		hands:       store.NewTable[*meetpb.Decision](s, handKind, nil),
 		assignments: store.NewTable[*meetpb.Decision](s, assignmentKind, nil),
+		companions:  store.NewTable[*meetpb.Decision](s, companionKind, nil),
 		moves:       store.NewTable[*meetpb.Move](s, moveKind, nil),
 		groups:      store.NewTable[*meetpb.Groups](s, groupKind, nil),
 		now:         now,
@@ -124,7 +128,7 @@ func (ds *Store) Controls(m *meetpb.Meeting) rights.Controls {
 	}
 	about := func(subject string) *meetpb.Decision { return ds.orPreset(m, subject, c.FinishedMs) }
 	c.Screen, c.Webinar, c.Chat = about(AboutScreens), about(AboutWebinar), about(AboutChat)
-	c.ChatClosed, c.ChatOff = about(aboutChatClosed), about(aboutChatOff)
+	c.ChatClosed, c.ChatOff, c.PrivateChat = about(aboutChatClosed), about(aboutChatOff), about(AboutPrivateChat)
 	return c
 }
 
@@ -160,6 +164,9 @@ func (ds *Store) Standing(m *meetpb.Meeting, a rights.Attendee) rights.Standing 
 	}
 	s.Hand, _ = ds.hands.Get(directory.RoundKey(m, a.Person()))
 	s.Assignment, _ = ds.assignments.Get(directory.RoundKey(m, a.Person()))
+	if a.Kind() == rights.Phone {
+		s.Name = about(AboutName)
+	}
 	if a.Kind() == rights.Host {
 		isCaller := func(user string) bool { return credentials.UserAttendee(m, rights.Host, user) == a }
 		s.Owner = !directory.HasAccount(m) || isCaller(m.Owner)
@@ -278,7 +285,8 @@ func (ds *Store) Readmit(ctx context.Context, c rights.Controls, a rights.Attend
 func (ds *Store) Finish(m *meetpb.Meeting, sid string, leftovers bool) error {
 	c, round := ds.Controls(m), directory.RoundKey(m, "")
 	current := func(row store.Row[*meetpb.Decision]) bool { return row.Value.MadeMs > c.FinishedMs }
-	rows := slices.Concat(ds.table.List(round), ds.admissions.List(round), ds.hands.List(round))
+	rows := slices.Concat(
+		ds.table.List(round), ds.admissions.List(round), ds.hands.List(round), ds.companions.List(round))
 	if leftovers || c.Groups.GetOpenedMs() > c.FinishedMs || slices.ContainsFunc(rows, current) {
 		return ds.Put(c, aboutFinish+sid, &meetpb.Decision{On: true})
 	}

@@ -63,16 +63,15 @@ func (ds *Store) KeepGroups(ctx context.Context, m *meetpb.Meeting, g *meetpb.Gr
 	return nil
 }
 
-// Assign is like Keep, for the group of a person. The group "" is the main room. For home, see
-// rights.Controls.HomeGroup.
-func (ds *Store) Assign(ctx context.Context, c rights.Controls, a rights.Attendee, group, home string) error {
+// Assign is like Keep, for a person's rights.Standing.Assignment.
+func (ds *Store) Assign(ctx context.Context, c rights.Controls, a rights.Attendee, d *meetpb.Decision) error {
 	key := directory.RoundKey(c.Meeting, a.Person())
 	old, known := ds.assignments.Get(key)
 	if !known && ds.assignments.CountUnder(directory.ShardOf(c.Meeting.Id)) >= shardAssignmentLimit {
 		return ErrFull
 	}
-	madeMs := max(ds.Stamp(c), c.Groups.GetOpenedMs()+1, old.GetMadeMs()+1)
-	if err := ds.assignments.Put(key, &meetpb.Decision{Group: group, Home: home, MadeMs: madeMs}); err != nil {
+	d.MadeMs = max(ds.Stamp(c), c.Groups.GetOpenedMs()+1, old.GetMadeMs()+1)
+	if err := ds.assignments.Put(key, d); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout)

@@ -17,6 +17,8 @@ func preset(m *meetpb.Meeting, subject string) (field *bool, on bool) {
 		return &m.ScreensForbidden, false
 	case AboutChat:
 		return &m.ChatHistory, true
+	case AboutPrivateChat:
+		return &m.PrivateChatOff, false
 	case aboutChatClosed:
 		return &m.ChatClosed, true
 	case aboutChatOff:

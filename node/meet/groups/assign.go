@@ -8,6 +8,7 @@ import (
 	"maille/node/meet/credentials"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
+	meetpb "maille/proto/meet"
 )
 
 // destination reads the group that a request names, which is "" for the main room.
@@ -50,7 +51,7 @@ func (s *Service) choose(c *webapi.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !c.Controls.MayEnterGroup(c.Standing, group) {
+	if !c.Controls.MayEnterGroup(c.Standing, group, s.api.Now()) {
 		return nil, errAssigned
 	}
 	if err := s.send(c, c.Standing, group, false); err != nil {
@@ -62,7 +63,7 @@ func (s *Service) choose(c *webapi.Call) (any, error) {
 	return nil, nil
 }
 
-// send assigns a person and their companions. The person is last, so that a retry after a failure moves all of them.
+// send assigns a person and their followers. The person is last, so that a retry after a failure moves all of them.
 func (s *Service) send(c *webapi.Call, who rights.Standing, group string, byHost bool) error {
 	home := group
 	if !byHost && (group == "" || c.Role().Moderates()) {
@@ -72,10 +73,29 @@ func (s *Service) send(c *webapi.Call, who rights.Standing, group string, byHost
 	if !byHost {
 		others = s.withoutAbsent(c, others)
 	}
-	for _, a := range append(c.Controls.Companions(who, others, byHost, s.api.Now()), who.Attendee) {
-		if err := s.api.Decisions.Assign(c.Ctx, c.Controls, a, group, home); err != nil {
+	now := s.api.Now()
+	movers := append(c.Controls.Followers(who, others, byHost, now), who)
+	var invited []rights.Attendee
+	if group != "" {
+		companions := s.companions(c)
+		if !byHost { // they need not confirm their own choice
+			delete(companions, who.Attendee.Person())
+		}
+		invited = c.Controls.ToInvite(movers, companions, now)
+	}
+	invitationChanged := false
+	for _, mover := range movers {
+		d := &meetpb.Decision{Group: group, Home: home}
+		if slices.Contains(invited, mover.Attendee) {
+			d.Group, d.Invited = "", group
+		}
+		if err := s.api.Decisions.Assign(c.Ctx, c.Controls, mover.Attendee, d); err != nil {
 			return err
 		}
+		invitationChanged = invitationChanged || d.Group == "" && d.Invited != c.Controls.Invitation(mover, now)
+	}
+	if invitationChanged { // no move makes their pages read the groups
+		s.announceChange(c)
 	}
 	return nil
 }

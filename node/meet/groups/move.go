@@ -19,10 +19,11 @@ import (
 
 // The reasons for which a participant stays in a room. The values appear in the API.
 const (
-	stayAdded   = "application" // an application has added the participant, who has no seat
-	stayFull    = "full"        // a quota allows no further room or participant
-	stayRefused = "refused"     // a scope or a region limit excludes the room
-	stayWaiting = "waiting"     // their node or their client does not answer yet
+	stayAdded     = "application" // an application has added the participant, who has no seat
+	stayFull      = "full"        // a quota allows no further room or participant
+	stayRefused   = "refused"     // a scope or a region limit excludes the room
+	stayWaiting   = "waiting"     // their node or their client does not answer yet
+	stayCompanion = "companion"   // they, or those for whom they interpret, have not accepted their invitation
 )
 
 func stayKey(m *meetpb.Meeting, sid string) string { return directory.RoundKey(m, "stays/"+sid) }

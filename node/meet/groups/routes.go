@@ -59,6 +59,7 @@ func (s *Service) open(c *webapi.Call) (any, error) {
 	if err := s.api.RequireUpgrade(c.Ctx, webapi.GroupsAndPolls); err != nil {
 		return nil, err
 	}
+	s.inviteCompanions(c, groups)
 	if err := s.api.Decisions.OpenGroups(c.Ctx, c.Controls, groups); err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@
 // another one.
 //
 //  1. plan.go stores what the hosts prepare. routes.go opens and closes groups, and assign.go sends people to them.
+//     companion.go invites those who sit in a meeting room instead.
 //  2. Package rights derives from those decisions in which room each person belongs.
 //  3. Each node's enforcement, in package controls, calls Move (move.go) for its participants who are elsewhere.
 //  4. view.go tells participants where they are, and hosts who is where.
@@ -81,6 +82,7 @@ func New(rt *webapi.Router, rooms webapi.Rooms, users Users) *Service {
 
 // Serve registers the routes.
 func (s *Service) Serve() {
+	s.api.Meeting("POST /companion", s.setCompanion)
 	s.api.Meeting("GET /groups", s.show)
 	s.api.Meeting("POST /groups/plan", s.savePlan)
 	s.api.Meeting("POST /groups/open", s.open)

@@ -18,6 +18,8 @@ type view struct {
 	// Own is the ID of the caller's group, or "" for the main room.
 	Own       string `json:"own"`
 	MayChoose bool   `json:"may_choose"`
+	// Invited is the group that the caller is asked to join, because they are a companion.
+	Invited string `json:"invited,omitempty"`
 	// Home is the group to which the caller can return from the main room, if MayReturn is true.
 	Home      string `json:"home,omitempty"`
 	MayReturn bool   `json:"may_return,omitempty"`
@@ -68,6 +70,7 @@ func (s *Service) show(c *webapi.Call) (any, error) {
 	}
 	if open != nil {
 		v.Home, v.MayReturn = c.Controls.HomeGroup(c.Standing), open.MayReturn
+		v.Invited = c.Controls.Invitation(c.Standing, now)
 		v.Help = (moderates || v.Own == "") && s.needsHelp(c.Controls, "")
 	}
 	if moderates && open != nil && v.Own != "" {
@@ -108,6 +111,8 @@ func (s *Service) describe(c *webapi.Call, all []webapi.Occupant) (people []pers
 				person.Stays = note.GetValue()
 			case c.Controls.Group(standing, s.api.Now()) != person.In:
 				person.Stays = stayFull
+			case c.Controls.Invitation(standing, s.api.Now()) != "":
+				person.Stays = stayCompanion
 			}
 		}
 		people = append(people, person)
@@ -127,8 +132,10 @@ func (s *Service) previous(c *webapi.Call, present []personView) *planView {
 	}
 	members, parties := make(map[string][]plannedMember), make(map[uint32][]rights.Attendee)
 	people := make(map[string]personView)
-	for person := range last.Members {
-		people[person] = personView{ID: attendeeOf(rights.User, person)}
+	for _, first := range []map[string]string{last.Members, last.Invited} {
+		for person := range first {
+			people[person] = personView{ID: attendeeOf(rights.User, person)}
+		}
 	}
 	for _, p := range present {
 		if p.ID != "" {

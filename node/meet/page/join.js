@@ -4,8 +4,10 @@ import { startEncryption } from "../../web/page/browser/encryption.js";
 import { sleep } from "../../web/page/client/sleep.js";
 import { t } from "../../web/page/i18n.js";
 import { Lobby } from "../../web/page/lobby.js";
+import { UNNAMED } from "../../web/page/state/companion.js";
 import { focus } from "../../web/page/ui/render.js";
 import { ApiError } from "./client/api.js";
+import { fileStore } from "./client/attachments.js";
 import { noteDeparture, tabID } from "./client/tab.js";
 import { serveCall } from "./incall.js";
 import { Entrance } from "./state/entrance.js";
@@ -68,9 +70,16 @@ function createLobby({ session }) {
       joined = shown;
       return admit(joined, name);
     },
-    started: (call) => serveCall(joined.context, call),
+    started: (call) => serveCall(joined.context, call, (name) => {
+      joined.rename(name);
+      lobby.rename(name);
+    }),
     raiseHand: (raised) => post("/hand", { raised }),
-    deleteMessage: (message) => post("/chat/delete", message),
+    async deleteMessage(message, file) {
+      await post("/chat/delete", message);
+      if (file) await fileStore(joined.context.client, session).remove(file, message.identity);
+    },
+    markCompanion: (value) => post("/companion", { on: value !== "", with: value === UNNAMED ? "" : value }),
     startSubtitles: session.subtitles ? () => post("/subtitles") : undefined,
     ended(why, call) {
       // A reload keeps the hand's place in the queue, but one who leaves gives it up. It would otherwise expire.
@@ -117,8 +126,8 @@ async function requestAdmission(entrance, name) {
     if (waited) focus("name");
     if (!token) return null;
     if (waited) lobby.cue("admitted");
-    const renew = () => entrance.reenter(visitor);
-    return { token, room: meeting.id, title: titleOf(meeting), invitation: invitationURL(meeting), renew };
+    const renew = () => entrance.reenter(visitor), files = fileStore(context.client, context.session);
+    return { token, room: meeting.id, title: titleOf(meeting), invitation: invitationURL(meeting), renew, files };
   } catch (err) {
     if (signal.aborted) return null;
     if (!isRefusal(err)) throw err;

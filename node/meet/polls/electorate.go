@@ -71,7 +71,11 @@ func propose(present []procedure.Participant, group string, earlier []*meetpb.Po
 		identified := p.ID.Kind() == rights.Host || p.ID.Kind() == rights.User
 		if (own != nil || !known && identified) && (group == "" || p.Group == group) {
 			out.Voters = append(out.Voters, p.ID)
-			served.Add(p.Name)
+			name := p.Name
+			if own != nil { // a new name must neither report its bearer as missing, nor replace another's proxy
+				name = cmp.Or(own[0].Name, name)
+			}
+			served.Add(name)
 		}
 	}
 	for _, holder := range out.Voters {

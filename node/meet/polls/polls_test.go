@@ -88,6 +88,12 @@ func TestProposalRemembersWhoMissedAVote(t *testing.T) {
 		{"another has his proxy", "", people{ann, denis}, passedOn, "{[user-a guest-d] [{François Absent user-a}] []}"},
 		{"the proxy is withdrawn", "", people{ann, denis}, withdrawn, "{[user-a guest-d] [] []}"},
 		{"its giver has arrived", "", people{ann, denis, francois}, first, "{[user-a guest-d user-f] [] []}"},
+		{
+			"he takes its giver's name", "",
+			people{ann, {ID: denis.ID, Name: "François Absent (guest)"}},
+			first,
+			"{[user-a guest-d] [{François Absent guest-d}] []}",
+		},
 		{"the chair is in a group", "g", people{ann, denis, francois}, first, "{[user-f] [] [Ann Denis]}"},
 	} {
 		if got := fmt.Sprint(propose(tt.present, tt.group, []*meetpb.Poll{first, tt.later})); got != tt.want {

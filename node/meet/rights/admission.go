@@ -92,6 +92,7 @@ type Controls struct {
 	Chat      *meetpb.Decision // everyone may read the earlier messages
 	// ChatClosed lets only hosts and co-hosts write, and ChatOff nobody.
 	ChatClosed, ChatOff *meetpb.Decision
+	PrivateChat         *meetpb.Decision
 	Reopened            bool // a host has joined since the meeting was ended
 	// Groups are those that were opened last, in any round. See OpenGroups.
 	Groups *meetpb.Groups
@@ -107,6 +108,7 @@ type Standing struct {
 	Presence    *meetpb.Decision
 	Hand        *meetpb.Decision // dated when it was raised or lowered
 	Interpreter *meetpb.Decision
+	Name        *meetpb.Decision // of a phone caller
 	// Assignment replaces the group in which the person was when the groups opened.
 	Assignment *meetpb.Decision
 	// FormerHost makes a user of a host who has been replaced.
@@ -203,6 +205,9 @@ func (c Controls) ChatMode() ChatMode {
 func (c Controls) MayChat(s Standing) bool {
 	return c.ChatMode() == ChatForEveryone || c.ChatMode() == ChatForHosts && c.Role(s).Moderates()
 }
+
+// AllowsPrivateChat reports whether participants may send private messages.
+func (c Controls) AllowsPrivateChat() bool { return !c.valid(c.PrivateChat) || c.PrivateChat.On }
 
 // Decide returns whether an attendee may be in the meeting now.
 func (c Controls) Decide(s Standing, p Proof, now time.Time) Verdict {

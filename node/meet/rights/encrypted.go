@@ -10,6 +10,8 @@ const (
 	Subtitles   Exclusion = "subtitles, transcripts and minutes"
 	Webinars    Exclusion = "webinars"
 	ChatHistory Exclusion = "the server's chat history"
+	// Renaming would contradict the names in the signed list of keys.
+	Renaming Exclusion = "changing a name during the call"
 	// Clients includes phones, and the page of a release without encryption.
 	Clients Exclusion = "clients other than the current meeting page"
 )
@@ -24,6 +26,7 @@ var exclusions = map[string]Exclusion{
 	"POST ~/floor":           Webinars,
 	"POST ~/chat":            ChatHistory,
 	"POST ~/chat/history":    ChatHistory,
+	"POST ~/name":            Renaming,
 }
 
 // ExclusionOf returns why an encrypted meeting refuses a pattern of http.ServeMux, or "" if it does not.

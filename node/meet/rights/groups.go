@@ -44,6 +44,34 @@ func (c Controls) Group(s Standing, now time.Time) string {
 	return id
 }
 
+// Invitation returns the ID of the group that a person is asked to join, or "". Until they accept, Group is "".
+func (c Controls) Invitation(s Standing, now time.Time) string {
+	open := c.OpenGroups(now)
+	id := open.GetInvited()[s.Attendee.Person()]
+	if s.Assignment.GetMadeMs() > open.GetOpenedMs() {
+		id = s.Assignment.Invited
+	}
+	if !HasGroup(open, id) {
+		return ""
+	}
+	return id
+}
+
+// ToInvite returns those who are invited instead of moved, when members of one party are sent to a group: the
+// companions in the main room, and the interpreters there if everyone who needs them is invited. companions is keyed
+// by Attendee.Person.
+func (c Controls) ToInvite(movers []Standing, companions map[string]bool, now time.Time) (invited []Attendee) {
+	sitsAtTable := func(s Standing) bool { return companions[s.Attendee.Person()] && c.Group(s, now) == "" }
+	served := slices.DeleteFunc(slices.Clone(movers), func(s Standing) bool { return c.InForce(s.Interpreter) })
+	allStay := len(served) > 0 && !slices.ContainsFunc(served, func(s Standing) bool { return !sitsAtTable(s) })
+	for _, s := range movers {
+		if sitsAtTable(s) || allStay && c.Group(s, now) == "" {
+			invited = append(invited, s.Attendee)
+		}
+	}
+	return invited
+}
+
 // HasGroup reports whether one of the groups has an ID.
 func HasGroup(groups *meetpb.Groups, id string) bool {
 	return slices.ContainsFunc(groups.GetGroups(), func(g *meetpb.Group) bool { return g.Id == id })
@@ -54,7 +82,7 @@ func HasGroup(groups *meetpb.Groups, id string) bool {
 func (c Controls) HomeGroup(s Standing) string {
 	switch {
 	case s.Assignment.GetMadeMs() <= c.Groups.GetOpenedMs():
-		return c.Groups.GetMembers()[s.Attendee.Person()]
+		return cmp.Or(c.Groups.GetMembers()[s.Attendee.Person()], c.Groups.GetInvited()[s.Attendee.Person()])
 	case c.Role(s).Moderates():
 		return s.Assignment.Home
 	}
@@ -66,15 +94,17 @@ func (c Controls) MayChooseGroup(s Standing) bool {
 	return c.Groups.GetChoose() || c.Role(s).Moderates()
 }
 
-// MayEnterGroup reports whether a person may go to one group by themselves, or to the main room for "".
-func (c Controls) MayEnterGroup(s Standing, id string) bool {
-	return c.MayChooseGroup(s) || c.Groups.GetMayReturn() && (id == "" || id == c.HomeGroup(s))
+// MayEnterGroup reports whether a person may go to one group by themselves, or to the main room for "". They may
+// always accept an invitation, and retry that request.
+func (c Controls) MayEnterGroup(s Standing, id string, now time.Time) bool {
+	accepts := id != "" && (id == c.Invitation(s, now) || id == c.Group(s, now))
+	return accepts || c.MayChooseGroup(s) || c.Groups.GetMayReturn() && (id == "" || id == c.HomeGroup(s))
 }
 
-// Companions returns those of a party who go along when one of them changes rooms. A host moves the whole party. If
+// Followers returns those of a party who go along when one of them changes rooms. A host moves the whole party. If
 // someone goes by themselves, the interpreters follow unless another member of the party still needs them where they
 // are.
-func (c Controls) Companions(mover Standing, others []Standing, byHost bool, now time.Time) (along []Attendee) {
+func (c Controls) Followers(mover Standing, others []Standing, byHost bool, now time.Time) (along []Standing) {
 	for _, other := range others {
 		needsThem := func(s Standing) bool {
 			return !c.InForce(s.Interpreter) && c.Group(s, now) == c.Group(other, now)
@@ -82,7 +112,7 @@ func (c Controls) Companions(mover Standing, others []Standing, byHost bool, now
 		follows := c.InForce(other.Interpreter) && !c.InForce(mover.Interpreter) &&
 			!slices.ContainsFunc(others, needsThem)
 		if byHost || follows {
-			along = append(along, other.Attendee)
+			along = append(along, other)
 		}
 	}
 	return along

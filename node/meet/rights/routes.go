@@ -59,6 +59,14 @@ var rules = map[string]Audience{
 	"GET /rtc/chat":    Members,
 	"POST /rtc/chat":   Members,
 
+	"POST ~/companion": Members,
+	"POST ~/name":      Members, // a guest renames themselves, and a moderator a caller
+
+	"POST ~/attachments":          Members, // if Controls.MayChat
+	"POST ~/attachments/{item}":   Members, // only the uploader
+	"GET ~/attachments/{item}":    Members, // only the readers of its message know its ID and its key
+	"DELETE ~/attachments/{item}": Members, // the uploader or a moderator
+
 	"GET ~/groups":          Members,
 	"POST ~/groups/choose":  Members, // if Controls.MayEnterGroup
 	"POST ~/groups/help":    Members,
@@ -107,6 +115,7 @@ var rules = map[string]Audience{
 	"POST ~/chat/mode":       Moderators,
 	"POST ~/chat/delete":     Moderators,
 	"POST ~/chat/history":    Moderators,
+	"POST ~/chat/private":    Moderators,
 	"POST ~/transcription":   Moderators,
 	"POST ~/room-microphone": Moderators,
 	"POST ~/recording/start": Moderators,

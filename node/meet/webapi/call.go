@@ -50,6 +50,9 @@ func (c *Call) Concerns(m *meetpb.Meeting) { c.Meeting, c.Room = m, directory.Ro
 // Language returns that of the parameter "language".
 func (c *Call) Language() web.Language { return web.LanguageOf(c.R.URL.Query().Get("language")) }
 
+// Body returns the request's body as it was sent.
+func (c *Call) Body() []byte { return c.body }
+
 // Decode treats an empty body as an empty object.
 func (c *Call) Decode(request any) error {
 	if len(c.body) == 0 {

@@ -45,7 +45,7 @@ var (
 	errCrossOrigin  = Fail(http.StatusForbidden, "forbidden", "requests from other sites are not allowed")
 	errHostKey      = Fail(http.StatusForbidden, "bad_host_key", "this host link is incomplete; copy all of it")
 	errQuota        = Fail(http.StatusConflict, "quota", "you have too many meetings; delete one first")
-	errRateLimited  = Fail(http.StatusTooManyRequests, "rate_limited", "too many requests; retry in a few seconds")
+	ErrRateLimited  = Fail(http.StatusTooManyRequests, "rate_limited", "too many requests; retry in a few seconds")
 	errStorageFull  = Fail(http.StatusInsufficientStorage, "storage_full",
 		"the service's storage is full; notify your administrator")
 )

@@ -17,6 +17,9 @@ const (
 	// Ballots are limited per room and address. A ministry behind one NAT answers a poll within seconds.
 	ballotRate  = 500
 	ballotBurst = 2000
+	// Chunks of attachments are limited per participant, whose page transfers up to 30 per second for each file.
+	chunkRate  = 100
+	chunkBurst = 200
 	// Writes go through Raft, and are limited per owner.
 	writeRate  = 1
 	WriteBurst = 20
@@ -26,9 +29,9 @@ const (
 
 // Limits is safe for concurrent use. Its methods return an error if the request must be refused.
 type Limits struct {
-	actions, ballots, writes leaky.Keyed
-	now                      func() time.Time
-	metrics                  *Metrics
+	actions, ballots, chunks, writes leaky.Keyed
+	now                              func() time.Time
+	metrics                          *Metrics
 }
 
 // NewLimits returns limits that nobody has used yet.
@@ -36,6 +39,7 @@ func NewLimits(now func() time.Time, metrics *Metrics) *Limits {
 	return &Limits{
 		actions: leaky.Keyed{Rate: actionRate, Burst: actionBurst, MaxKeys: LimiterSize},
 		ballots: leaky.Keyed{Rate: ballotRate, Burst: ballotBurst, MaxKeys: LimiterSize},
+		chunks:  leaky.Keyed{Rate: chunkRate, Burst: chunkBurst, MaxKeys: LimiterSize},
 		writes:  leaky.Keyed{Rate: writeRate, Burst: WriteBurst, MaxKeys: LimiterSize},
 		now:     now, metrics: metrics,
 	}
@@ -46,7 +50,7 @@ func (l *Limits) take(from *leaky.Keyed, key string) error {
 		return nil
 	}
 	l.metrics.Count(EventRateLimited)
-	return errRateLimited
+	return ErrRateLimited
 }
 
 // Action counts a request that uses the room.
@@ -59,6 +63,9 @@ func (l *Limits) Action(c *Call) error {
 
 // Ballot counts a ballot, or an answer to a poll.
 func (l *Limits) Ballot(c *Call) error { return l.take(&l.ballots, c.Room+c.Source()) }
+
+// Chunk counts a request that uploads or downloads a part of an attachment.
+func (l *Limits) Chunk(c *Call) error { return l.take(&l.chunks, string(c.Pass.Attendee)) }
 
 // Write counts a write to the directory against a meeting's owner, or against a meeting that has none.
 func (l *Limits) Write(m *meetpb.Meeting) error { return l.take(&l.writes, cmp.Or(m.Owner, m.Id)) }

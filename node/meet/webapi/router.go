@@ -34,6 +34,10 @@ const (
 	listLimit = 128 << 10
 	// BallotPath ends the route that has its own rate limit.
 	BallotPath = "/ballot"
+	// ChunkPath ends the routes that transfer an attachment in chunks of at most ChunkLimit bytes. They have their own
+	// rate limit.
+	ChunkPath  = "/attachments/{item}"
+	ChunkLimit = 1 << 20
 )
 
 var listRoutes = []string{
@@ -116,6 +120,8 @@ func (rt *Router) read(w http.ResponseWriter, r *http.Request) (*Call, error) {
 	limit := int64(bodyLimit)
 	if strings.HasSuffix(r.Pattern, EditPath) {
 		limit = editLimit
+	} else if r.Method == http.MethodPost && strings.HasSuffix(r.Pattern, ChunkPath) {
+		limit = ChunkLimit
 	} else if slices.ContainsFunc(listRoutes, func(path string) bool { return strings.HasSuffix(r.Pattern, path) }) {
 		limit = listLimit
 	}
@@ -161,11 +167,13 @@ func (rt *Router) Meeting(route string, h Handler) {
 			return nil, Excluded(exclusion)
 		}
 		c.Ctx = api.OnBehalfOf(c.Ctx, string(c.Pass.Attendee), c.Address)
-		if who == rights.Invitees || method == http.MethodGet {
-			return h(c)
-		}
 		count := rt.Limits.Action
-		if strings.HasSuffix(path, BallotPath) {
+		switch {
+		case path == ChunkPath && method != http.MethodDelete:
+			count = rt.Limits.Chunk
+		case who == rights.Invitees || method == http.MethodGet:
+			return h(c)
+		case strings.HasSuffix(path, BallotPath):
 			count = rt.Limits.Ballot
 		}
 		if err := count(c); err != nil {

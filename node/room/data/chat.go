@@ -46,7 +46,7 @@ func readChat(packets iter.Seq[*delivery.Entry]) (m events.Chat, ok bool) {
 		case m.ID != "" && chunk.GetStreamId() == m.ID && len(chunks) < maxChatChunks:
 			chunks = append([]*livekit.DataStream_Chunk{chunk}, chunks...)
 		case m.ID != "" && header.GetStreamId() == m.ID && isChatHeader(header):
-			m.Text = textOf(chunks)
+			m.Text, m.File = textOf(chunks), header.Attributes[livekit.ChatFileAttribute]
 			return m, strings.TrimSpace(m.Text) != ""
 		default:
 			return m, false

@@ -206,13 +206,18 @@ func (c *Client) accept(reliable bool, raw []byte, keyMessage bool) (*roompb.Dat
 	if err != nil {
 		return nil, err
 	}
+	private := len(s.Identities)+len(s.Sids) > 0
+	if private && !keyMessage && !s.Reply && info.Attributes[livekit.PrivateChatOffAttribute] != "" {
+		return nil, errForbidden
+	}
+	s.Packet = addRecipients(s.Packet, c.hub.identities(nil, s.Sids))
 	d := &roompb.Data{
 		Packet: s.Packet, Reliable: reliable, Sender: info.Identity, SenderSid: info.Sid,
 		Sequence: s.Sequence, Destinations: c.hub.identities(s.Identities, s.Sids), Metrics: s.Metrics,
 		Labeled: reliable && info.Permission.Hidden, Aside: c.hub.isAside(info, s.Packet),
 		OnStage: onStage(info),
 	}
-	if len(s.Identities)+len(s.Sids) > 0 && len(d.Destinations) == 0 {
+	if private && len(d.Destinations) == 0 {
 		return nil, errNoRecipients
 	}
 	return d, nil

@@ -27,6 +27,7 @@ type stamped struct {
 	Packet   []byte
 	Sequence uint32 // sequence number of a reliable packet; 0 if none
 	Metrics  bool   // deliver only to participants allowed to receive metrics
+	Reply    bool   // an SDK's answer to an RPC
 	// Identities and Sids are the recipients. If both are empty, the packet is a broadcast.
 	Identities, Sids []string
 }
@@ -60,6 +61,8 @@ func stamp(raw []byte, from sender, reliable bool) (*stamped, error) {
 		}
 	case *livekit.DataPacket_Metrics:
 		s.Metrics = true
+	case *livekit.DataPacket_RpcAck, *livekit.DataPacket_RpcResponse:
+		s.Reply = true
 	case *livekit.DataPacket_User: // older clients keep the sender and recipients in the user packet
 		u := v.User
 		// Without a sender, it would pass for the node's.
@@ -68,6 +71,7 @@ func stamp(raw []byte, from sender, reliable bool) (*stamped, error) {
 		}
 		s.Identities, s.Sids = append(s.Identities, u.DestinationIdentities...), u.DestinationSids
 		u.DestinationIdentities, u.DestinationSids = nil, nil
+		p.DestinationIdentities = s.Identities // or else its readers would take it for a broadcast
 		u.ParticipantIdentity, u.ParticipantSid = from.Identity, from.Sid
 	}
 	if len(s.Identities)+len(s.Sids) > maxDestinations {
@@ -84,6 +88,18 @@ func stamp(raw []byte, from sender, reliable bool) (*stamped, error) {
 	var err error
 	s.Packet, err = proto.Marshal(p)
 	return s, err
+}
+
+// addRecipients adds identities to an encoded packet, as long as they fit.
+func addRecipients(packet []byte, identities []string) []byte {
+	for _, identity := range identities {
+		// Protobuf decoders concatenate the values of a repeated field.
+		field, err := proto.Marshal(&livekit.DataPacket{DestinationIdentities: []string{identity}})
+		if err == nil && len(packet)+len(field) <= maxPacketBytes {
+			packet = append(packet, field...)
+		}
+	}
+	return packet
 }
 
 // namesSpeaker reports whether the packet is an agent's transcript of another participant's speech. The agent may be

@@ -11,6 +11,7 @@ type Chat struct {
 	Room     string
 	Sender   *livekit.ParticipantInfo // must not be modified or kept
 	ID, Text string
+	File     string        // as in livekit.ChatFileAttribute, or empty
 	Age      time.Duration // since a node accepted it
 }
 

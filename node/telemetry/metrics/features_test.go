@@ -10,6 +10,7 @@ import (
 	"maille/node/health"
 	"maille/node/https"
 	"maille/node/ingress"
+	"maille/node/meet/attachments"
 	"maille/node/meet/webapi"
 	"maille/node/quality"
 	"maille/node/quality/sessions"
@@ -39,6 +40,7 @@ func (s sample) featureCollectors() []prometheus.Collector {
 		https.NewMetrics(returning(map[string]https.Validity{"meet.example.org": {Expiry: 1 << 31, Lifetime: time.Hour}})),
 		ingress.NewMetrics(returning(s.ingress)),
 		webapi.NewMetrics(),
+		attachments.NewMetrics(returning[int64](0)),
 		nearest.NewMetrics(),
 		quality.NewMetrics(),
 		rebalance.NewMetrics(returning[uint64](2)),

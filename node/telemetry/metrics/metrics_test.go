@@ -185,8 +185,11 @@ func TestScrape(t *testing.T) {
 func TestCardinality(t *testing.T) {
 	allowed := map[string]int{ // maximum number of values per label
 		"region": 1, "node": 1, "service_name": 1, "service_version": 1,
-		"domain": 2, "peer": 255, "kind": 2, "resource": 2, "work": 3, "unit": 12, "feature": 2, "direction": 2, "of": 2, "origin": 2, "where": 6, "event": 7 + 3 + 6, "result": 6, "reason": int(relay.NumDrops) + 4 + 8 + 5,
-		"outcome": len(outcomes) + 2 + 3 + 2, "state": 3, "transport": 3, "table": 2, "action": 2, "cause": 2 + 6, "quality": 3,
+		"domain": 2, "peer": 255, "kind": 2, "resource": 2, "work": 3, "unit": 12, "feature": 2,
+		"direction": 2, "of": 2, "origin": 2, "where": 6,
+		"event": 7 + 3 + 6 + 6, "result": 6, "reason": int(relay.NumDrops) + 4 + 8 + 5,
+		"outcome": len(outcomes) + 2 + 3 + 2, "state": 3, "transport": 3, "table": 2, "action": 2, "cause": 2 + 6,
+		"quality": 3, "transfer": 3,
 	}
 	series := func(peers int) int {
 		m := start(mesh(peers))
@@ -224,7 +227,7 @@ func TestCardinality(t *testing.T) {
 	if per := (all - two) / 253; per > 45 {
 		t.Errorf("%d series for each peer", per)
 	}
-	if base := two - 2*45; base > 200 {
+	if base := two - 2*45; base > 210 {
 		t.Errorf("%d series without any peer", base)
 	}
 }

@@ -1,6 +1,7 @@
 // @ts-check
 // One call, from the click on Join to its end. It connects the client, the devices and the window to the call's state,
 // and carries out the state's effects. It decides nothing.
+import { Attribute } from "./client/messages.js";
 import { Session } from "./client/session.js";
 import { t } from "./i18n.js";
 import { CallAudio } from "./media/audio.js";
@@ -8,19 +9,22 @@ import { chime, playCue } from "./media/cues.js";
 import { initialCall } from "./state/call.js";
 import { CallStore } from "./state/callstore.js";
 import { receiveMessage, settleMessage } from "./state/chat.js";
+import { ChatFiles } from "./state/chatfiles.js";
 import { ChatHistory } from "./state/chathistory.js";
+import { UNNAMED } from "./state/companion.js";
 import { Demo } from "./state/demo.js";
 import { Inbox } from "./state/inbox.js";
 import { followLinks } from "./state/links.js";
 import { INPUTS } from "./state/model/inputs.js";
 import { notify, reportDevice } from "./state/notices.js";
-import { loadPreferences, savePreferences } from "./state/preferences.js";
+import { loadPreferences, savePreferences, storePreferences } from "./state/preferences.js";
 import { observeConnection } from "./state/problems.js";
 import { react } from "./state/reactions.js";
 import { announceArrivals, devicesChanged, roomChanged } from "./state/room.js";
 import { resumeSubtitles } from "./state/subtitles.js";
 import { FloatingWindow } from "./ui/call/floating.js";
 import { connectWindow, setFullScreen } from "./ui/call/window.js";
+import { saveFile } from "./ui/download.js";
 import { draw, focus } from "./ui/render.js";
 
 /** @import { Participant } from "./client/participant.js" */
@@ -58,10 +62,10 @@ export class Call extends CallStore {
     const meeting = {
       id: admission.room || room, title: admission.title || room, invitation: admission.invitation ?? "",
     };
-    const start = {
-      meeting, room: session.report(), devices: controller.report(), preferences: loadPreferences(meeting.id),
-    };
-    super(initialCall(start), (effect) => this.#run(effect), ended.signal);
+    const preferences = loadPreferences(meeting.id);
+    if (controller.state.companion) preferences.companion ||= UNNAMED; // the lobby's choice, if the storage is blocked
+    const start = { meeting, room: session.report(), devices: controller.report(), preferences };
+    super(initialCall(start, Boolean(extension.markCompanion)), (effect) => this.#run(effect), ended.signal);
     this.#ended = ended;
     this.session = session;
     this.extension = extension;
@@ -70,6 +74,8 @@ export class Call extends CallStore {
     this.floating = new FloatingWindow(this);
     const consoleURL = document.documentElement.dataset.console;
     this.demo = consoleURL === undefined ? undefined : new Demo(this, session, consoleURL);
+    this.files = admission.files && new ChatFiles(this, admission.files, saveFile);
+    if (this.state.companion.applied) session.receiveAudio(false);
     this.#connectSession();
     this.#connectController();
     connectWindow(this);
@@ -90,6 +96,7 @@ export class Call extends CallStore {
       ended: (why) => {
         clearTimeout(this.#watchTimer);
         this.#ended.abort();
+        if (why && this.state.entered) this.#forgetSpeakerMute();
         onEnd(why);
       },
     });
@@ -133,10 +140,13 @@ export class Call extends CallStore {
     switch (effect.type) {
       case "device": return controller.dispatch(effect.event);
       case "deliver": return session.deliver(effect.id, effect.packets);
-      case "deliverSealed": return session.deliverSealed(effect.id, effect.text);
+      case "deliverSealed": return session.deliverSealed(effect.message);
       case "attributes": return session.send({ updateMetadata: { attributes: effect.attributes } });
       case "listAll": return session.listAll();
       case "takeAudio": return this.audio.take();
+      case "releaseAudio": return this.audio.release();
+      case "receiveAudio": return session.receiveAudio(effect.on);
+      case "markCompanion": return this.#markCompanion(effect.value);
       case "resumeSubtitles": return resumeSubtitles(this, this.startSubtitles);
       case "cue": return playCue(effect.name, controller);
       case "chime": return chime(controller);
@@ -149,6 +159,16 @@ export class Call extends CallStore {
         }, WATCH_DELAY);
     }
   }
+
+  /** @param {string} value of the attribute. The state retries, and notifies the user if that does not help. */
+  #markCompanion(value) {
+    const { markCompanion } = this.extension;
+    if (markCompanion) markCompanion(value).catch((err) => console.info("the companion attribute was not set", err));
+    else this.#run({ type: "attributes", attributes: { [Attribute.COMPANION]: value } });
+  }
+
+  /** The mute survives a reload, but must not reach the next call on the same link. */
+  #forgetSpeakerMute() { storePreferences(this.state.meeting.id, { speakerMuted: false }); }
 
   /** Asks for a transcription of the room, or is undefined if the page cannot. */
   get startSubtitles() {
@@ -167,7 +187,10 @@ export class Call extends CallStore {
     else this.leave();
   }
 
-  leave() { this.controller.dispatch({ type: "leave" }); }
+  leave() {
+    this.controller.dispatch({ type: "leave" });
+    this.#forgetSpeakerMute();
+  }
 
   /** Without the clipboard, the user can read the link. */
   async copyInvitation() {

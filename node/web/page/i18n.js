@@ -20,6 +20,12 @@ export function t(key, values = {}) {
 export const number = (n, digits) => n.toLocaleString(language, { minimumFractionDigits: digits, maximumFractionDigits: digits });
 export const millis = (n) => (Number.isFinite(n) ? t("ms", { n: number(n, n < 10 ? 1 : 0) }) : "");
 
+// fileSize formats a number of bytes.
+export function fileSize(bytes) {
+  const [unit, scale] = bytes >= 1e9 ? ["gigabyte", 1e9] : bytes >= 1e6 ? ["megabyte", 1e6] : ["kilobyte", 1e3];
+  return (Math.max(bytes, 1e3) / scale).toLocaleString(language, { style: "unit", unit, maximumSignificantDigits: 3 });
+}
+
 // clock formats a time of day, in the browser's variant of the language.
 export function clock(date) {
   const locale = navigator.languages.find((tag) => tag.startsWith(language)) ?? language;

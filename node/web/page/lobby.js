@@ -8,8 +8,9 @@ import { isOpenInTab } from "./media/audiotab.js";
 import { isGranted } from "./media/capture.js";
 import { Controller } from "./media/controller.js";
 import { playCue } from "./media/cues.js";
+import { UNNAMED, chooseCompanion } from "./state/companion.js";
 import { chosenRegion, editFields, initialLobby, measureRegions, showForm, submitForm } from "./state/lobby.js";
-import { loadPreferences } from "./state/preferences.js";
+import { loadPreferences, storePreferences } from "./state/preferences.js";
 import { Store } from "./state/store.js";
 import { callView } from "./ui/call/screen.js";
 import { lobbyView } from "./ui/lobby.js";
@@ -24,6 +25,7 @@ import { draw, focus, mount } from "./ui/render.js";
  * @typedef {object} Admission
  * @property {string} token
  * @property {import("./client/encryption/encryption.js").Encryption} [encryption] for an end-to-end encrypted meeting
+ * @property {import("./client/filetransfer.js").FileStore} [files] for the chat's attachments
  * @property {string} [room] identifies the meeting, if the form does not
  * @property {string} [title] defaults to the room name
  * @property {string} [invitation] a link with which others can join; without one, the page offers none
@@ -40,8 +42,10 @@ import { draw, focus, mount } from "./ui/render.js";
  * @property {(why: Failure | null, call: Call) => void} [ended] replaces the return to the form; why is null if the
  *   user has left
  * @property {(raised: boolean) => Promise<unknown>} [raiseHand] for tokens that cannot update their own attributes
+ * @property {(value: string) => Promise<unknown>} [markCompanion] the same, for the attribute of a companion
  * @property {(call: Call) => Promise<unknown>} [startSubtitles]
- * @property {(message: {id: string, identity: string}) => Promise<unknown>} [deleteMessage] offered to moderators
+ * @property {(message: {id: string, identity: string}, file?: string) => Promise<unknown>} [deleteMessage] offered to
+ *   moderators; file is the ID of its attachment
  */
 
 const REMEMBERED = /** @type {const} */ (["name", "room"]);
@@ -86,6 +90,9 @@ export class Lobby extends Store {
     const { controller } = this, { fields, editable } = this.state;
     document.title = `${t("product")} – ${t("joinTitle")}`;
     this.update(showForm, message, failed);
+    const { companion, companionOnlyIn } = loadPreferences(this.#room);
+    if (companionOnlyIn) storePreferences(this.#room, { companionOnlyIn: "" }); // the form promises no audio
+    controller.dispatch({ type: "companion", on: companion !== "" });
     controller.dispatch({ type: "preview", shown: true });
     for (const input of DEVICES) {
       isGranted(input).then((granted) => granted && controller.dispatch({ type: "granted", input }));
@@ -104,6 +111,21 @@ export class Lobby extends Store {
     for (const input of DEVICES) this.controller.dispatch({ type: "want", input, on: false });
   }
 
+  /** @param {boolean} on "I am in the meeting room" */
+  chooseCompanion(on) {
+    this.controller.dispatch({ type: "companion", on });
+    if (on) this.controller.dispatch({ type: "want", input: "camera", on: false });
+    this.set({ deviceNotice: "" });
+    this.#storeCompanion();
+    // While the page connects, the form is still shown, and the call has already read the preferences.
+    this.call?.update(chooseCompanion, on);
+  }
+
+  #storeCompanion() {
+    const on = this.controller.state.companion, wasOn = loadPreferences(this.#room).companion !== "";
+    if (on !== wasOn) storePreferences(this.#room, { companion: on ? UNNAMED : "", companionOnlyIn: "" });
+  }
+
   /** @param {typeof DEVICES[number]} input */
   deviceLabel(input) { return this.controller.device(input)?.label; }
 
@@ -112,7 +134,8 @@ export class Lobby extends Store {
    * @param {import("./state/call.js").Cue} name
    */
   cue(name) {
-    if (loadPreferences(this.#room).sounds) playCue(name, this.controller);
+    const { sounds, speakerMuted } = loadPreferences(this.#room);
+    if (sounds && !speakerMuted) playCue(name, this.controller);
   }
 
   get #room() { return this.#extension.room?.() ?? this.state.fields.room.trim(); }
@@ -121,6 +144,12 @@ export class Lobby extends Store {
   edit(changes) {
     this.update(editFields, changes);
     if ("room" in changes) this.#checkTabs();
+  }
+
+  /** @param {string} name that the user has taken during a call, for this form and for later visits */
+  rename(name) {
+    this.edit({ name });
+    memory.set("name", name);
   }
 
   async #checkTabs() {
@@ -140,6 +169,7 @@ export class Lobby extends Store {
     if (missing) return focus(missing);
     const choice = { name: fields.name.trim(), room: fields.room.trim(), token: fields.token.trim() };
     for (const field of REMEMBERED) if (editable.includes(field)) memory.set(field, choice[field]);
+    this.#storeCompanion(); // the user can have entered the room's name after their choice
     if (!("RTCPeerConnection" in window)) return this.show(t("noWebRTC"), true);
     try {
       const admission = await this.#extension.admit({ ...choice, region: this.nodes().region });

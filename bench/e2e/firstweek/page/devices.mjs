@@ -3,6 +3,7 @@
 /** The camera shows a figure before fine stripes, even in a hidden tab. The microphone plays noise, or speech after window.speak. */
 export function stageDevices() {
   const canvas = Object.assign(document.createElement("canvas"), { width: 640, height: 360 }), pen = canvas.getContext("2d");
+  window.stagedCamera = canvas;
   const clock = new Worker(JSON.parse(document.querySelector("meta[name=assets]").content)["clock.js"]);
   (clock.onmessage = () => {
     for (let x = 0; x < canvas.width; x += 8) {

@@ -68,13 +68,19 @@ export function installDesk(texts) {
       if (!isOn(input)) violate(`consent: the ${input} runs while its button says off`);
       if (!state.wanted[input]) violate(`consent: the ${input} runs against the user's choice`);
     }
-    const foreign = texts.reduce((rest, text) => rest.replace(text, ""), byId("problems").textContent + byId("banner").textContent).trim();
+    const shown = (byId("problems").textContent + byId("banner").textContent).replace(/ \d+(?= \()/g, ""); // new names
+    const foreign = texts.reduce((rest, text) => rest.replace(text, ""), shown).trim();
     if (foreign) violate(`errors: the page says "${foreign}"`);
   }, CHECK_INTERVAL_MS);
 
   async function expectText(id, text, violation) {
     for (let i = 0; i < 100 && !byId(id).textContent.includes(text); i++) await new Promise((resolve) => setTimeout(resolve, CHECK_INTERVAL_MS));
     if (!byId(id).textContent.includes(text)) violate(violation);
+  }
+
+  async function expectSilence(who) {
+    await new Promise((resolve) => setTimeout(resolve, OPEN_MS));
+    if (document.querySelector("audio")) violate(`speaker: ${who} plays audio`);
   }
 
   window.desk = {
@@ -94,6 +100,32 @@ export function installDesk(texts) {
     openChat() {
       if (byId("chat").hidden) byId("chat-toggle").click();
       byId("text").focus();
+    },
+    saveChat() {
+      const { click } = HTMLAnchorElement.prototype;
+      HTMLAnchorElement.prototype.click = () => {}; // Firefox would open its list of downloads
+      byId("chat-save")?.click();
+      HTMLAnchorElement.prototype.click = click;
+    },
+    async sitDown() {
+      byId("companion-toggle").click();
+      Object.assign(state.wanted, { microphone: false, camera: false });
+      await expectSilence("a companion");
+      byId("companion-toggle").click();
+    },
+    async muteSpeaker() {
+      byId("speaker-mute").click();
+      await expectSilence("a muted speaker");
+      byId("speaker-mute").click();
+    },
+    background: (name) => byId(`background-${name}`).click(),
+    async rename(label, name) {
+      byId("people-toggle").click();
+      document.querySelector("#people-list li > button").click();
+      [...document.querySelectorAll("#people-list button")].find(({ textContent }) => textContent === label).click();
+      await new Promise((resolve) => setTimeout(resolve, OPEN_MS));
+      Object.assign(byId("new-name"), { value: name }).form.requestSubmit();
+      byId("people-close").click();
     },
     async refuseScreen() {
       if (isOn("screen")) return;
@@ -132,7 +164,8 @@ export function installDesk(texts) {
         ...Object.keys(state.wanted).map((input) =>
           live(input).map((track) => track.deviceId).join() !== (state.wanted[input] ? expected(input) : "") && `fallback: the wrong ${input} runs, or none`),
         (!speakers.length || speakers.some((id) => id !== expected("speaker"))) && `speaker: audio plays on [${speakers}]`,
-        document.querySelector("[data-delivery=pending]") && "chat: a message is still pending",
+        document.querySelector("[data-delivery=pending], [data-delivery=uploading]")
+          && "chat: a message is still pending",
       ].filter(Boolean);
     },
     wanted: () => state.wanted,

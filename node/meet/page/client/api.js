@@ -13,6 +13,7 @@ import { isEncrypted, leadsElsewhere } from "./links.js";
  * @property {boolean} minutes whether a language model is configured
  * @property {boolean} [unverified] the rules need an address that the provider has not verified
  * @property {Brand} [brand]
+ * @property {number} [chat_file_bytes] the largest file in the chat, if the operator allows any
  */
 
 /**
@@ -30,6 +31,7 @@ import { isEncrypted, leadsElsewhere } from "./links.js";
  * @property {boolean} [webinar]
  * @property {boolean} [screen_share]
  * @property {boolean} [chat_history]
+ * @property {boolean} [private_chat]
  * @property {string} [chat]
  * @property {boolean} [listens] the user would be in a webinar's audience
  * @property {boolean} [attendance]
@@ -41,7 +43,10 @@ import { isEncrypted, leadsElsewhere } from "./links.js";
  * @property {boolean} [host_link] the caller hosts by that link
  */
 
-/** @typedef {{name?: string, logo?: string, light?: string, dark?: string, links?: [string, string][]}} Brand */
+/**
+ * @typedef {{name?: string, logo?: string, light?: string, dark?: string, links?: [string, string][],
+ *   backgrounds?: {url: string, name: string}[]}} Brand
+ */
 
 /**
  * @typedef {object} Schedule
@@ -54,7 +59,13 @@ import { isEncrypted, leadsElsewhere } from "./links.js";
 
 /** @typedef {{id: string, name: string, email: string}} Host */
 
-/** @typedef {{body?: object, timeout?: number, keepalive?: boolean}} RequestOptions */
+/**
+ * @typedef {object} RequestOptions
+ * @property {object} [body] is sent in JSON, unless it is a Uint8Array
+ * @property {Record<string, string>} [headers]
+ * @property {number} [timeout]
+ * @property {boolean} [keepalive]
+ */
 
 /** In ms until the response headers. Starting a recording can take several seconds. */
 const REQUEST_TIMEOUT = 15_000;
@@ -95,14 +106,15 @@ export const isTransient = (err) => ["unreachable", "unavailable", "rate_limited
  * @param {string} [pass]
  * @returns {Promise<Response>} a successful response; anything else throws an ApiError
  */
-async function send(method, url, { body, timeout = REQUEST_TIMEOUT, keepalive }, pass) {
-  const headers = new Headers();
-  if (body) headers.set("Content-Type", "application/json");
+async function send(method, url, { body: content, headers: own, timeout = REQUEST_TIMEOUT, keepalive }, pass) {
+  const headers = new Headers(own), raw = content instanceof Uint8Array;
+  const body = raw ? /** @type {BodyInit} */ (content) : content && JSON.stringify(content);
+  if (body) headers.set("Content-Type", raw ? "application/octet-stream" : "application/json");
   if (pass) headers.set("Authorization", `Bearer ${pass}`);
   const attempt = new AbortController();
   const timer = setTimeout(() => attempt.abort(), timeout);
   try {
-    const response = await fetch(url, { method, headers, body: body && JSON.stringify(body), keepalive, signal: attempt.signal }).catch(unreachable);
+    const response = await fetch(url, { method, headers, body, keepalive, signal: attempt.signal }).catch(unreachable);
     if (response.ok) return response;
     // A reverse proxy in front of a failed node does not respond with JSON.
     const { code = "unavailable", message } = await response.json().catch(() => ({}));

@@ -41,6 +41,8 @@ function describeNotices(notices) {
 export class Entrance extends Store {
   /** @type {AbortController | undefined} */
   #waiting;
+  /** The name that the user has taken during their call, or "". */
+  #newName = "";
 
   /** @param {import("./context.js").MeetingContext} context */
   constructor(context) {
@@ -74,6 +76,7 @@ export class Entrance extends Store {
    * @returns {Promise<{token?: string, waited: boolean}>} without a token if the user gave up
    */
   async enter(visitor) {
+    this.#newName = "";
     const body = this.#request(visitor);
     /** @type {Answer} */
     const answer = await this.context.client.post("/join", body);
@@ -119,13 +122,16 @@ export class Entrance extends Store {
     if (this.#waiting) this.context.client.request("POST", "/leave", { body: {}, keepalive: true }).catch(() => {});
   }
 
+  /** @param {string} name replaces the one from the lobby whenever this call asks for a new token */
+  rename(name) { this.#newName = name; }
+
   /**
    * Asks for a new token after an outage. Unlike a click on Join, this never reopens a meeting that a host has ended.
    * @param {Visitor} visitor
    * @returns {Promise<import("../../../web/page/media/controller.js").Renewal>}
    */
   async reenter(visitor) {
-    const body = { ...this.#request(visitor), returning: true };
+    const body = { ...this.#request(visitor), name: this.#newName || visitor.name, returning: true };
     try {
       const { token } = await this.context.client.request("POST", "/join", { body, timeout: POLL_TIMEOUT });
       return token ? { token } : { waiting: true };

@@ -21,11 +21,5 @@ export function formatDuration(seconds) {
   return (seconds <= -1 ? "−" : "") + parts.map((part, i) => String(part).padStart(i === 0 ? 1 : 2, "0")).join(":");
 }
 
-/** @param {number} bytes */
-export function formatSize(bytes) {
-  const [unit, scale] = bytes >= 1e9 ? ["gigabyte", 1e9] : bytes >= 1e6 ? ["megabyte", 1e6] : ["kilobyte", 1e3];
-  return (bytes / scale).toLocaleString(locale(), { style: "unit", unit, maximumSignificantDigits: 2 });
-}
-
 /** @param {{title: string, created: string}} meeting */
 export const titleOf = (meeting) => meeting.title || t("untitled", { date: formatDate(meeting.created) });

@@ -6,7 +6,7 @@ import { Store } from "../../../web/page/state/store.js";
 /** By the ID of each control. */
 const INITIAL = {
   lock: false, "allow-screen": true, webinar: false, "chat-history": false, "chat-mode": "everyone",
-  "spoken-language": "", "subtitles-on": false, "transcript-on": false, "minutes-on": false,
+  "private-chat": true, "spoken-language": "", "subtitles-on": false, "transcript-on": false, "minutes-on": false,
 };
 
 /**
@@ -26,6 +26,7 @@ const REQUESTS = {
   webinar: (shown) => ["/webinar", { on: shown.webinar }],
   "chat-history": (shown) => ["/chat/history", { on: shown["chat-history"] }],
   "chat-mode": (shown) => ["/chat/mode", { mode: shown["chat-mode"] }],
+  "private-chat": (shown) => ["/chat/private", { on: shown["private-chat"] }],
   "spoken-language": (shown) => (shown["subtitles-on"] ? transcription(shown, {}) : undefined),
   // Minutes need a transcript, and a transcript needs subtitles.
   "subtitles-on": (shown) => transcription(shown, { on: shown["subtitles-on"], transcript: false, minutes: false }),
@@ -49,6 +50,7 @@ const transcription = ({ "spoken-language": language, "transcript-on": transcrip
 export const reportedValues = (status, { state, transcript, minutes, language = "" }) => ({
   lock: status.locked, "allow-screen": status.screen_share, webinar: Boolean(status.webinar),
   "chat-history": Boolean(status.chat_history), "chat-mode": status.chat ?? "everyone",
+  "private-chat": status.private_chat ?? true,
   "subtitles-on": state !== "stopped", "transcript-on": transcript, "minutes-on": minutes,
   ...state !== "stopped" && { "spoken-language": language },
 });

@@ -24,6 +24,7 @@ import { describeRestrictions, hasNewKnock } from "./waitingroom.js";
  * @property {boolean} [webinar]
  * @property {boolean} [chat_history]
  * @property {string} [chat] who may write
+ * @property {boolean} [private_chat]
  * @property {Visitor[]} waiting
  * @property {Visitor[]} [removed]
  * @property {string} [interrupted_recording] the ID of one that has stopped by itself

@@ -19,6 +19,7 @@ import { HOME } from "./context.js";
 /** The controls with which each meeting on a link starts: each switch's field, and the key of its label. */
 export const PRESET_SWITCHES = /** @type {const} */ ([
   ["webinar", "webinar"], ["screen_share", "screenForAll"], ["chat_history", "chatHistory"],
+  ["private_chat", "privateChat"],
 ]);
 
 /**

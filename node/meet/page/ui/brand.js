@@ -1,6 +1,7 @@
 // @ts-check
-// The organisation's name, logo, colour and links.
+// The organisation's name, logo, colour, backgrounds and links.
 import { catalogue, t } from "../../../web/page/i18n.js";
+import { backgrounds } from "../../../web/page/media/effects/backgrounds.js";
 import { h } from "../../../web/page/ui/elements.js";
 import { icon } from "../../../web/page/ui/widgets.js";
 import { HOME } from "../state/context.js";
@@ -8,10 +9,11 @@ import { HOME } from "../state/context.js";
 /** @import { Brand } from "../client/api.js" */
 
 /**
- * Applies what no view draws: the product's name in the texts, the accent colours and the tab's icon.
+ * Applies what no view draws: the product's name in the texts, the accent colours, the backgrounds and the tab's icon.
  * @param {Brand} brand
  */
-export function applyBrand({ name, logo: image, light = "", dark = "" }) {
+export function applyBrand({ name, logo: image, light = "", dark = "", backgrounds: images = [] }) {
+  backgrounds.offer(images);
   if (name) Object.assign(catalogue, { product: name });
   document.documentElement.style.setProperty("--brand-light", light);
   document.documentElement.style.setProperty("--brand-dark", dark);

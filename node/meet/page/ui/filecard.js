@@ -1,12 +1,12 @@
 // @ts-check
 // One recording, transcript or set of minutes, with its player or text, and a host's buttons.
-import { t } from "../../../web/page/i18n.js";
+import { fileSize, t } from "../../../web/page/i18n.js";
 import { confirmed } from "../../../web/page/ui/dialogs.js";
 import { saveFile } from "../../../web/page/ui/download.js";
 import { h, memo } from "../../../web/page/ui/elements.js";
 import { actionButton, box, feedbackArea, heading, hint, icon } from "../../../web/page/ui/widgets.js";
 import { nameOfFile } from "../state/filecard.js";
-import { formatDate, formatDuration, formatSize } from "../state/format.js";
+import { formatDate, formatDuration } from "../state/format.js";
 import { gapText } from "../state/missingmedia.js";
 import { editMinutes } from "./minuteseditor.js";
 import { player } from "./player.js";
@@ -50,7 +50,7 @@ function draw(card) {
 /** @param {Item} item */
 const factsOf = ({ kind, duration_s: duration, formats, expires }) => [
   kind === "recording" && duration && formatDuration(duration),
-  kind === "recording" && formats?.length && formatSize(formats[0].size),
+  kind === "recording" && formats?.length && fileSize(formats[0].size),
   expires && t("keptUntil", { date: formatDate(expires) }),
 ].filter(Boolean).join(" · ");
 

@@ -5,9 +5,9 @@ import { Feedback } from "../../../web/page/state/feedback.js";
 import { openDialog } from "../../../web/page/ui/dialogs.js";
 import { saveFile } from "../../../web/page/ui/download.js";
 import { h } from "../../../web/page/ui/elements.js";
-import { actionButton, box, button, feedbackArea, field, hint, icon } from "../../../web/page/ui/widgets.js";
+import { actionButton, box, button, feedbackArea, field, hint, icon, link } from "../../../web/page/ui/widgets.js";
 import { copy } from "../state/clipboard.js";
-import { calendarFile, formatPIN, invitationText, invitationURL } from "../state/invitation.js";
+import { calendarFile, formatPIN, invitationMail, invitationText, invitationURL } from "../state/invitation.js";
 import { scheduleLines } from "./schedule.js";
 
 /** @import { Meeting, MeetingClient } from "../client/api.js" */
@@ -47,6 +47,9 @@ export const invitation = (meeting, client, feedback) => box("stack",
   box("row",
     button(t("copyInvitation"), { id: "copy-invitation", icon: "document" },
       () => copy(invitationText(meeting), feedback)),
+    // In this tab, a webmail service would replace the call.
+    link(t("inviteByMail"), { id: "mail-invitation", icon: "mail", target: "_blank", rel: "noreferrer" },
+      invitationMail(meeting)),
     meeting.schedule && actionButton(feedback, t("calendarFile"), { id: "calendar-file", icon: "download" },
       async () => saveFile(await calendarFile(meeting, client)))));
 

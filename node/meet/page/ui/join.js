@@ -4,15 +4,13 @@ import { t } from "../../../web/page/i18n.js";
 import { h } from "../../../web/page/ui/elements.js";
 import { box, button, heading, hint, icon, link } from "../../../web/page/ui/widgets.js";
 import { titleOf } from "../state/format.js";
+import { NAME_LIMIT } from "../state/naming.js";
 import { openConnectionTest } from "./connectiontest.js";
 import { dialIn, encryptionLine } from "./invitation.js";
 import { scheduleLines } from "./schedule.js";
 
 /** @import { Lobby } from "../../../web/page/lobby.js" */
 /** @import { Entrance } from "../state/entrance.js" */
-
-/** In characters, as on the server. */
-const NAME_LIMIT = 60;
 
 /**
  * @param {Entrance} entrance

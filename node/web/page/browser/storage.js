@@ -1,5 +1,5 @@
 // @ts-check
-// The browser's storage. A browser can block it, or have no space left. A choice then lasts until the page closes.
+// The browser's storage. A browser can block it, or have no space left. It then remembers nothing.
 
 /** @param {() => Storage} storage even naming it throws if it is blocked */
 const guarded = (storage) => ({

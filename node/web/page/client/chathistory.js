@@ -3,7 +3,8 @@
 import { sleep } from "./sleep.js";
 
 /**
- * @typedef {{id: string, identity: string, name?: string, role?: string, text?: string, sent_ms: number}} Copy
+ * @typedef {{id: string, identity: string, sent_ms: number}
+ *   & Partial<Record<"name" | "role" | "text" | "file", string>>} Copy
  * @typedef {{messages: Copy[], deleted?: {id: string, from: string}[]}} History
  * @typedef {{bases: string[], token: string}} Access
  */

@@ -39,6 +39,9 @@ export class DataLine {
     if (this.open) this.channel.send(encodeData(packet));
   }
 
+  // withdraw stops repeating packets that the node rejects, because it could accept them once a host allows it again.
+  withdraw(first, last) { this.sent = this.sent.filter(({ sequence }) => sequence < first || sequence > last); }
+
   // hold keeps new packets until resend, because they would overtake those that the node has missed.
   hold() { this.heldAfter ??= this.sequence; }
 

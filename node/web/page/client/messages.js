@@ -7,9 +7,10 @@ import {
 export const Attribute = {
   HAND: "handRaisedAt", WEBINAR: "maille.webinar", INTERPRETER: "maille.interpreter",
   SPOKEN_LANGUAGE: "maille.spoken_language", PAGE_LANGUAGE: "maille.page_language",
-  ROOM_MICROPHONE: "maille.room_microphone", NODE: "maille.node", SEAT: "maille.seat", SIGN_IN: "maille.signin",
-  ROLE: "maille.role", GUEST: "maille.guest", NAME: "maille.name", ATTENDANCE: "maille.attendance",
-  AFFILIATION: "maille.affiliation", ENCRYPTED: "maille.encrypted",
+  ROOM_MICROPHONE: "maille.room_microphone", COMPANION: "maille.companion", NODE: "maille.node", SEAT: "maille.seat",
+  SIGN_IN: "maille.signin", ROLE: "maille.role", GUEST: "maille.guest", NAME: "maille.name",
+  ATTENDANCE: "maille.attendance", AFFILIATION: "maille.affiliation", ENCRYPTED: "maille.encrypted",
+  PRIVATE_CHAT_OFF: "maille.private_chat_off", CHAT_FILE: "maille.file", CHAT_TO_HOSTS: "maille.to_hosts",
 };
 
 export const Topic = {
@@ -960,14 +961,46 @@ const KeyWelcomeTable = new Message([
 ]);
 
 /**
+ * @typedef {object} KeyBox
+ * @property {number} kem
+ * @property {Uint8Array} encapsulation
+ * @property {Uint8Array} wrap
+ */
+const KeyBoxTable = new Message([
+  [1, "kem", UINT32], [2, "encapsulation", BYTES], [3, "wrap", BYTES],
+]);
+
+/**
  * @typedef {object} SealedChat
  * @property {string} id
  * @property {string} text
  * @property {Uint8Array} term
  * @property {number} epoch
+ * @property {string} file
+ * @property {boolean} toHosts
+ * @property {KeyBox} [box]
  */
 const SealedChatTable = new Message([
-  [1, "id", STRING], [2, "text", STRING], [3, "term", BYTES], [4, "epoch", UINT32],
+  [1, "id", STRING], [2, "text", STRING], [3, "term", BYTES], [4, "epoch", UINT32], [5, "file", STRING],
+  [6, "toHosts", BOOL], [7, "box", KeyBoxTable],
+]);
+
+/**
+ * @typedef {object} KeyOffer
+ * @property {number} kem
+ * @property {Uint8Array} publicKey
+ */
+const KeyOfferTable = new Message([
+  [1, "kem", UINT32], [2, "publicKey", BYTES],
+]);
+
+/**
+ * @typedef {object} KeyCard
+ * @property {KeyOffer[]} offers
+ * @property {boolean} request
+ */
+const KeyCardTable = new Message([
+  [1, "offers", KeyOfferTable, REPEATED], [2, "request", BOOL],
 ]);
 
 /**
@@ -977,10 +1010,11 @@ const SealedChatTable = new Message([
  * @property {KeyEpoch} [epoch]
  * @property {KeyWelcome} [welcome]
  * @property {SealedChat} [chat]
+ * @property {KeyCard} [card]
  */
 const KeyMessageTable = new Message([
   [1, "stamp", KeyStampTable], [2, "hello", KeyHelloTable, ONEOF], [3, "epoch", KeyEpochTable, ONEOF],
-  [4, "welcome", KeyWelcomeTable, ONEOF], [5, "chat", SealedChatTable, ONEOF],
+  [4, "welcome", KeyWelcomeTable, ONEOF], [5, "chat", SealedChatTable, ONEOF], [6, "card", KeyCardTable, ONEOF],
 ]);
 
 /** @typedef {import("./protobuf.js").Init<SignalRequest>} SignalRequestInit */

@@ -2,6 +2,13 @@
 // Keeps messages, each of one or more reliable packets, until a node has acknowledged them. They survive a new session.
 
 /**
+ * @typedef {object} Outgoing a chat message
+ * @property {string} id
+ * @property {string} text
+ * @property {string} [file] describes an attachment; see attachment.js
+ * @property {{identity: string, name: string}[]} [to] the readers of a private message
+ * @property {boolean} [toHosts] they are all the hosts and co-hosts
+ *
  * @typedef {object} Entry
  * @property {string} id
  * @property {object[]} packets
@@ -16,14 +23,17 @@ export class Outbox {
   #entries = [];
   #send;
   #onReceipt;
+  #withdraw;
 
   /**
    * @param {(packet: object) => number} send returns the packet's sequence number, or 0 without a connection
    * @param {(receipt: Receipt) => void} onReceipt called once for each message
+   * @param {(first: number, last: number) => void} [withdraw] these packets must not be repeated
    */
-  constructor(send, onReceipt) {
+  constructor(send, onReceipt, withdraw) {
     this.#send = send;
     this.#onReceipt = onReceipt;
+    this.#withdraw = withdraw;
   }
 
   /**
@@ -54,6 +64,11 @@ export class Outbox {
   /** Gives up the messages, because the node rejects them. */
   forbid() { this.#settle(this.#entries, false); }
 
+  /** Likewise, only those that name their readers. */
+  forbidPrivate() {
+    this.#settle(this.#entries.filter(({ packets }) => packets.some((p) => "destinationIdentities" in p)), false);
+  }
+
   /** Makes flush send the messages again, in a new session. */
   rejoined() {
     for (const entry of this.#entries) entry.sequence = 0;
@@ -65,6 +80,9 @@ export class Outbox {
    */
   #settle(settled, delivered) {
     this.#entries = this.#entries.filter((entry) => !settled.includes(entry));
-    for (const { id, sentAt } of settled) this.#onReceipt({ id, delivered, sentAt });
+    for (const { id, sentAt, sequence, packets } of settled) {
+      if (!delivered && sequence) this.#withdraw?.(sequence - packets.length + 1, sequence);
+      this.#onReceipt({ id, delivered, sentAt });
+    }
   }
 }

@@ -18,6 +18,7 @@ import { Attribute, Kind, Source } from "./messages.js";
  * @property {boolean} phone
  * @property {boolean} external
  * @property {boolean} interpreter of sign language
+ * @property {string} companion in a meeting room: the identity of the participant with its audio, or "true"; else ""
  * @property {string} webinar "audience" or "presenter", or "" outside a webinar
  * @property {number} hand when the hand was raised, in Unix ms, or 0
  * @property {Record<string, string>} attributes
@@ -54,6 +55,7 @@ export function participantOf(info, known) {
     phone: info.kind === Kind.SIP,
     external: trusted[Attribute.AFFILIATION] === "external",
     interpreter: trusted[Attribute.INTERPRETER] === "true",
+    companion: attributes[Attribute.COMPANION] ?? "",
     webinar: attributes[Attribute.WEBINAR] ?? "",
     hand: (raised.length <= DATE_LENGTH_LIMIT && Date.parse(raised)) || 0,
     speaking: known?.speaking ?? false, level: known?.level ?? 0, quality: known?.quality ?? "",
@@ -78,6 +80,9 @@ export function mayPublish({ permission }, source) {
 
 /** @param {Participant} participant */
 export const maySendData = ({ permission }) => permission?.canPublishData ?? true;
+
+/** @param {Participant} participant */
+export const mayWritePrivately = ({ attributes }) => !attributes[Attribute.PRIVATE_CHAT_OFF];
 
 /** @param {Participant} participant */
 export const maySetAttributes = ({ permission }) => permission?.canUpdateMetadata ?? true;

@@ -6,7 +6,7 @@ import { DecoderWatch } from "./decoders.js";
 import { NODE_FAILURES } from "./failures.js";
 import { Action, Outcome, Reason } from "./messages.js";
 import { Outbox } from "./outbox.js";
-import { inAudience, maySendData } from "./participant.js";
+import { inAudience, maySendData, mayWritePrivately } from "./participant.js";
 import { PeerPair } from "./peerpair.js";
 import { Publications } from "./publications.js";
 import { Roster } from "./roster.js";
@@ -51,7 +51,7 @@ import { Watchdog } from "./watchdog.js";
  * @property {(joined: Participant[], left: Participant[]) => void} arrivals
  * @property {(packet: DataPacket) => void} packet
  * @property {(receipt: import("./outbox.js").Receipt) => void} receipt for a message that deliver has accepted
- * @property {(message: {id: string, from: string, text: string}) => void} decrypted a chat message
+ * @property {(message: import("./encryption/sealedchat.js").Opened) => void} decrypted a chat message
  * @property {() => void} measured the statistics are new
  */
 
@@ -87,6 +87,7 @@ export class Session {
   #paused = new Set();
   #recording = false;
   #moving = false;
+  #audioOn = true;
   #gatheredAt = 0;
   /** The URL of a node that has confirmed the loss of ours. */
   #witness = "";
@@ -120,7 +121,8 @@ export class Session {
       const usable = encryption?.filter(packet) ?? true;
       if (usable) this.on.packet(packet);
     });
-    this.#outbox = new Outbox((packet) => this.data.send(packet), (receipt) => this.on.receipt(receipt));
+    this.#outbox = new Outbox((packet) => this.data.send(packet), (receipt) => this.on.receipt(receipt),
+      (first, last) => this.data.withdraw(first, last));
     this.publications = new Publications((request) => this.send(request), (event) => this.on.event(event), encryption);
     this.stats = new Stats(() => this, () => this.media, () => this.on.measured());
     this.#decoders = new DecoderWatch(this);
@@ -183,6 +185,14 @@ export class Session {
    */
   watch(sizes) { this.send(...this.subscriptions.watch(sizes)); }
 
+  /** @param {boolean} on false ends every subscription to audio, also in later sessions */
+  receiveAudio(on) {
+    const { subscriptions } = this, tracks = this.roster.remoteTracks();
+    this.#audioOn = on;
+    this.send(...subscriptions.receiveAudio(on, tracks), ...subscriptions.hear(tracks, true));
+    this.on.changed();
+  }
+
   /** Completes a short roster. */
   listAll() {
     if (!this.roster.short || inAudience(this.roster.self)) return;
@@ -210,10 +220,9 @@ export class Session {
 
   /**
    * Like deliver, for a chat message in an end-to-end encrypted meeting. It also waits for a key.
-   * @param {string} id
-   * @param {string} text
+   * @param {import("./outbox.js").Outgoing} message
    */
-  deliverSealed(id, text) { this.#encryption?.write(id, text); }
+  deliverSealed(message) { this.#encryption?.write(message); }
 
   /**
    * @param {string} id
@@ -226,9 +235,15 @@ export class Session {
 
   #flush() {
     if (this.recovering || this.ended) return;
-    if (maySendData(this.roster.self)) this.#outbox.flush(Date.now());
-    else this.#outbox.forbid();
+    this.#dropForbidden();
+    this.#outbox.flush(Date.now());
     if (!this.#features.dataReceipts) this.#acknowledge(this.data.sequence ?? 0);
+  }
+
+  /** Gives up the messages that the node would reject. */
+  #dropForbidden() {
+    if (!maySendData(this.roster.self)) this.#outbox.forbid();
+    else if (!mayWritePrivately(this.roster.self)) this.#outbox.forbidPrivate();
   }
 
   /** @param {number} sequence */
@@ -335,6 +350,8 @@ export class Session {
     }
     this.#terms = join;
     this.roster.reset(join.participant, join.otherParticipants);
+    // A new session is only told when speakers stop whom it has heard, and a companion hears none.
+    this.roster.speakers([...this.roster.participants.values()].map(({ sid }) => ({ sid, active: false, level: 0 })));
     this.roster.short = this.#features.fullRoster;
     this.roster.total = (join.room?.numParticipants ?? 0) + 1;
     this.#recording = Boolean(join.room?.activeRecording);
@@ -342,11 +359,12 @@ export class Session {
     this.#paused = new Set();
     this.subscriptions = new Subscriptions();
     this.subscriptions.connected(this.#features);
-    this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
+    this.subscriptions.receiveAudio(this.#audioOn, []);
     this.data.reset();
     this.#outbox.rejoined();
     this.#informEncryption();
-    this.on.changed(); // lets the owner apply the permissions before anything is published
+    this.on.changed(); // lets the owner apply the permissions before anything is published, and decline the audio
+    this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
 
     const peers = this.#peers = new PeerPair(join.iceServers, performance.now() - start, {
       send: (request) => this.send(request),
@@ -465,7 +483,7 @@ export class Session {
     const { roster } = this;
     if (inAudience(roster.self)) roster.short = true;
     this.#informEncryption();
-    if (!maySendData(roster.self)) this.#outbox.forbid();
+    this.#dropForbidden();
     this.send(...this.subscriptions.hear(roster.remoteTracks(), performance.now() < this.#gatheredAt));
     this.on.changed();
     if (joined.length || left.length) this.on.arrivals(joined, left);

@@ -27,6 +27,8 @@ export class Subscriptions {
   #sharable = false;
   #crowded = false;
   #shared = false;
+  /** While it is off, #audio and #shared keep what to subscribe to again. */
+  #audioOn = true;
 
   /**
    * Call this for each new socket, before hear.
@@ -43,12 +45,13 @@ export class Subscriptions {
    * @returns {MediaStreamTrack[]} those to play
    */
   audible(media) {
+    if (!this.#audioOn) return [];
     return [...media].filter(([sid, { kind }]) => kind === "audio" && (this.#shared || this.#audio.has(sid))).map(([, track]) => track);
   }
 
   /** @param {string} sid */
   has(sid) {
-    return this.#audio.has(sid) || this.#video.has(sid);
+    return (this.#audioOn && this.#audio.has(sid)) || this.#video.has(sid);
   }
 
   /**
@@ -57,7 +60,7 @@ export class Subscriptions {
    * @returns {object[]}
    */
   hear(tracks, hurry = false) {
-    if (this.#shared) return [];
+    if (this.#shared || !this.#audioOn) return [];
     const audio = tracks.filter((track) => track.type === TrackType.AUDIO), before = this.#audio;
     this.#shared = this.#sharable && (this.#crowded || audio.length > MUTED_LIMIT);
     if (this.#shared) return [{ sharedAudio: { enabled: true } }];
@@ -73,6 +76,27 @@ export class Subscriptions {
       ...(urgent.length ? [{ trackSetting: { trackSids: urgent, priority: URGENT } }] : []),
       ...subscription([...this.#audio].filter((sid) => !before.has(sid)), true),
     ];
+  }
+
+  /**
+   * Stops all audio, or restores it. Call hear afterwards, for the tracks that have been published meanwhile.
+   * @param {boolean} on
+   * @param {Track[]} tracks all tracks of the other participants
+   * @returns {object[]}
+   */
+  receiveAudio(on, tracks) {
+    if (on === this.#audioOn) return [];
+    this.#audioOn = on;
+    return this.#switchAudio(tracks);
+  }
+
+  /**
+   * The node keeps an unsubscribed microphone off the shared streams, so each needs its subscription again.
+   * @param {Track[]} tracks
+   */
+  #switchAudio(tracks) {
+    const sids = tracks.map(({ sid }) => sid).filter((sid) => this.#audio.has(sid));
+    return [...this.#shared ? [{ sharedAudio: { enabled: this.#audioOn } }] : [], ...subscription(sids, this.#audioOn)];
   }
 
   /**
@@ -92,11 +116,11 @@ export class Subscriptions {
   }
 
   /** The sharedAudio field of a SyncState. */
-  get shared() { return this.#shared; }
+  get shared() { return this.#shared && this.#audioOn; }
 
   /** The subscription field of a SyncState. */
   get state() {
-    return { trackSids: [...this.#audio, ...this.#video.keys()], subscribe: true };
+    return { trackSids: [...this.#audioOn ? this.#audio : [], ...this.#video.keys()], subscribe: true };
   }
 
   /**
@@ -107,7 +131,10 @@ export class Subscriptions {
   resumed(tracks) {
     // Unsubscribing from a microphone would keep it off the shared streams, now or later.
     const unwanted = tracks.filter(({ sid, type }) => !this.has(sid) && !(this.#sharable && type === TrackType.AUDIO));
-    return [...subscription(unwanted.map((track) => track.sid), false), ...settings([...this.#video])];
+    return [
+      ...this.#audioOn ? [] : this.#switchAudio(tracks),
+      ...subscription(unwanted.map((track) => track.sid), false), ...settings([...this.#video]),
+    ];
   }
 }
 

@@ -4,6 +4,7 @@ import { t } from "../i18n.js";
 import { speaker } from "../state/model/inputs.js";
 import { notify } from "../state/notices.js";
 import { audioChanged } from "../state/problems.js";
+import { isSilent } from "../state/silence.js";
 import { AudioTab } from "./audiotab.js";
 import { MutedSpeech } from "./mutedspeech.js";
 import { AudioOutput } from "./playback.js";
@@ -29,9 +30,10 @@ export class CallAudio {
       blocked: report, failed: (device) => controller.dispatch({ type: "speakerFailed", device }),
     });
     this.#output.play([]);
-    call.subscribe(({ devices, room, problems, preferences }) => {
+    call.subscribe((state) => {
+      const { devices, room, problems, preferences } = state;
       this.#output.use(speaker(devices), devices.devices.map(({ id }) => id).join());
-      this.#output.play(problems.audioElsewhere ? [] : room.audible);
+      this.#output.play(problems.audioElsewhere || isSilent(state) ? [] : room.audible);
       const muted = !devices.inputs.microphone.wanted;
       mutedSpeech.follow(muted && preferences.mutedHint ? controller.device("microphone") : null);
     });
@@ -54,6 +56,8 @@ export class CallAudio {
 
   /** Moves the audio to this tab. */
   take() { this.#tab.take(); }
+
+  release() { this.#tab.release(); }
 
   /** Like take, for a click, which also lets a browser play that has refused to. */
   enable() {

@@ -40,6 +40,12 @@ export class AudioTab {
     this.#request(true);
   }
 
+  /** Leaves the audio to another tab, and does not wait for it. */
+  release() {
+    this.#turn.abort();
+    this.#set(false);
+  }
+
   /** @param {boolean} steal otherwise this tab waits until the other has left */
   #request(steal) {
     this.#turn.abort();

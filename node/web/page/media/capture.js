@@ -20,6 +20,8 @@ import { platform } from "../browser/platform.js";
 
 const CAMERA = { width: { ideal: 1280 }, height: { ideal: 720 }, frameRate: { ideal: 30 } };
 const VOICE = { echoCancellation: true, noiseSuppression: true, autoGainControl: true };
+/** Without processing, browsers capture in stereo, of which speech needs only one channel. */
+const UNPROCESSED = { echoCancellation: false, noiseSuppression: false, autoGainControl: false, channelCount: 1 };
 const MUSIC = { noiseSuppression: false, autoGainControl: false, restrictOwnAudio: true };
 /** Remembers whether restrictOwnAudio was applied. Chromium also lists it where it does nothing, as on Windows 10. */
 const OWN_AUDIO_KEY = "restricts-own-audio";
@@ -50,10 +52,12 @@ export async function isGranted(name) {
 /**
  * @param {InputName} input
  * @param {string} device if it is absent or "", the default is opened
+ * @param {boolean} [unprocessed] for a microphone
  * @returns {Promise<Capture>}
  */
-export async function open(input, device) {
-  const stream = await (input === "screen" ? openScreen() : openDevice(input, device));
+export async function open(input, device, unprocessed = false) {
+  const processing = unprocessed ? UNPROCESSED : VOICE;
+  const stream = await (input === "screen" ? openScreen() : openDevice(input, device, processing));
   const [video] = stream.getVideoTracks(), [audio] = stream.getAudioTracks();
   if (input === "microphone") return { track: audio, width: 0, height: 0 };
   if (input === "screen") video.contentHint = "detail";
@@ -137,10 +141,12 @@ const isAbsent = (err) => ["NotFoundError", "OverconstrainedError"].includes(Obj
 /**
  * @param {"camera" | "microphone"} input
  * @param {string} device
+ * @param {MediaTrackConstraints} processing of a microphone
  */
-async function openDevice(input, device) {
+async function openDevice(input, device, processing) {
   /** @param {MediaTrackConstraints} more */
-  const request = (more) => navigator.mediaDevices.getUserMedia(input === "camera" ? { video: { ...CAMERA, ...more } } : { audio: { ...VOICE, ...more } });
+  const request = (more) => navigator.mediaDevices
+    .getUserMedia(input === "camera" ? { video: { ...CAMERA, ...more } } : { audio: { ...processing, ...more } });
   try {
     if (device) return await request({ deviceId: { exact: device } });
   } catch (err) {

@@ -3,6 +3,7 @@
 import { INPUTS } from "../state/model/inputs.js";
 import { initialState, step } from "../state/model/model.js";
 import { close, listDevices, loadFilter, open, problemOf, settingsOf } from "./capture.js";
+import { backgrounds } from "./effects/backgrounds.js";
 import { platform } from "../browser/platform.js";
 import { memory, tabMemory } from "../browser/storage.js";
 
@@ -43,6 +44,8 @@ export class Controller {
     const chosen = (/** @type {string} */ kind) => memory.get(`${kind}-id`) ?? "";
     this.state = initialState({ microphone, camera }, { microphone: chosen("microphone"), camera: chosen("camera"), speaker: chosen("speaker") });
     for (const name of REMEMBERED) this.state.inputs[name].filtered = memory.get(`${name}-filter`) === "on";
+    this.state.unprocessed = memory.get("unprocessed") === "on";
+    backgrounds.onFallback = () => this.#run({ type: "notice", key: "backgroundFailed" });
     navigator.mediaDevices?.addEventListener("devicechange", () => this.listDevices());
     addEventListener("pagehide", () => this.dispatch({ type: "leave" }));
     addEventListener("online", () => {
@@ -88,10 +91,11 @@ export class Controller {
 
   /**
    * Handles a choice of the user that the browser remembers for later visits.
-   * @param {Extract<Event, {type: "want" | "choose" | "filter"}>} event
+   * @param {Extract<Event, {type: "want" | "choose" | "filter" | "unprocessed"}>} event
    */
   choose(event) {
     if (event.type === "choose") memory.set(`${event.kind}-id`, event.device);
+    else if (event.type === "unprocessed") memory.set("unprocessed", event.on ? "on" : "off");
     else memory.set(event.type === "filter" ? `${event.input}-filter` : event.input, event.on ? "on" : "off");
     this.dispatch(event);
   }
@@ -134,9 +138,19 @@ export class Controller {
     const microphone = this.#capture("microphone");
     if (microphone) microphone.track.enabled = state.inputs.microphone.wanted;
     for (const effect of effects) this.#run(effect);
+    if (state.companion) this.#dropScreenAudio();
     for (const name of INPUTS) this.#call?.session.publications.set(name, this.#capture(name), state.inputs[name]);
     for (const observer of this.#observers) observer.changed();
     for (const name of REMEMBERED) tabMemory.set(name, state.inputs[name].wanted ? "on" : "off");
+  }
+
+  /** A companion's computer plays that audio into the room's microphone, so the others would hear it twice. */
+  #dropScreenAudio() {
+    const screen = this.#capture("screen");
+    if (!screen?.audio) return;
+    screen.audio.stop();
+    screen.audio = undefined;
+    this.#run({ type: "notice", key: "companionAudioWithheld" });
   }
 
   /** @param {Effect} effect */
@@ -165,7 +179,7 @@ export class Controller {
   }
 
   /** @param {Extract<Effect, {type: "open"}>} effect */
-  async #open({ input, capture, device, filtered }) {
+  async #open({ input, capture, device, filtered, unprocessed }) {
     const filterFailed = (/** @type {unknown} */ err) => {
       console.info(`the ${input}'s filter failed`, err);
       this.dispatch({ type: "filterFailed", input, capture });
@@ -173,8 +187,10 @@ export class Controller {
     // The device stays closed during the download.
     const filter = filtered && await loadFilter(input).catch(filterFailed);
     if (filtered && !filter) return;
+    const barred = input === "microphone" && this.state.companion; // since the download started
+    if (barred) return this.dispatch({ type: "openFailed", input, problem: "" });
     try {
-      const opened = await open(input, device), { track } = opened;
+      const opened = await open(input, device, unprocessed), { track } = opened;
       const ended = track.onended = () => this.dispatch({ type: "captureEnded", input, capture });
       try {
         this.#captures.set(capture, filter ? filter(opened, filterFailed) : opened);

@@ -31,6 +31,7 @@ export function playCue(name, controller) {
  * @param {number} seconds of each note
  */
 export async function chime(controller, notes = [660], volume = 0.2, seconds = 0.8) {
+  if (controller.state.companion) return;
   const context = new AudioContext(), output = context.createMediaStreamDestination(), audio = new Audio();
   setTimeout(() => {
     audio.srcObject = null;

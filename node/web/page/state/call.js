@@ -1,6 +1,8 @@
 // @ts-check
 // The state of a call, and the pure step that changes it. Each part has a module with its type and its transitions.
 import { initialChat, reconcileChat } from "./chat.js";
+import { reconcileComposer } from "./composer.js";
+import { initialCompanion, reconcileCompanion } from "./companion.js";
 import { initialKeys, reconcileKeys } from "./encryption.js";
 import { announceHands } from "./hands.js";
 import { initialNotices, reconcileNotices } from "./notices.js";
@@ -10,10 +12,12 @@ import { initialProblems } from "./problems.js";
 import { initialReactions, reconcileReactions } from "./reactions.js";
 import { initialRoomMicrophone, reconcileRoomMicrophone } from "./roommicrophone.js";
 import { announceUnseenCamera } from "./selfview.js";
+import { remindOfSpeakerMute } from "./speakermute.js";
 import { initialSpokenLanguage, reconcileSpokenLanguage } from "./spokenlanguage.js";
 import { announcePresenter, initialStage, reconcileStage } from "./stage.js";
 import { next } from "./store.js";
 import { initialSubtitles, reconcileSubtitles } from "./subtitles.js";
+import { reconcileTransfers } from "./transfers.js";
 import { reconcileSizes } from "./videosizes.js";
 
 /**
@@ -43,6 +47,7 @@ import { reconcileSizes } from "./videosizes.js";
  * @property {import("./subtitles.js").Subtitles} subtitles
  * @property {import("./spokenlanguage.js").SpokenLanguage} spokenLanguage
  * @property {import("./roommicrophone.js").RoomMicrophone} roomMicrophone
+ * @property {import("./companion.js").Companion} companion
  * @property {ReadonlyMap<string, number>} links the RTT from the user's node to each other node, in ms
  *
  * @typedef {object} Meeting
@@ -67,9 +72,12 @@ import { reconcileSizes } from "./videosizes.js";
  *
  * @typedef {{type: "device", event: import("./model/model.js").Event}
  *   | {type: "deliver", id: string, packets: object[]}
- *   | {type: "deliverSealed", id: string, text: string}
+ *   | {type: "deliverSealed", message: import("../client/outbox.js").Outgoing}
  *   | {type: "attributes", attributes: Record<string, string>}
  *   | {type: "watch" | "listAll" | "takeAudio" | "chime" | "resumeSubtitles"}
+ *   | {type: "markCompanion", value: string}
+ *   | {type: "receiveAudio", on: boolean}
+ *   | {type: "releaseAudio"}
  *   | {type: "cue", name: Cue}
  *   | {type: "focus", ids: string[]}
  *   | {type: "fullScreen", on: boolean}} Effect ../call.js carries them out
@@ -81,14 +89,16 @@ import { reconcileSizes } from "./videosizes.js";
 
 /**
  * @param {Pick<CallState, "meeting" | "room" | "devices" | "preferences">} start
+ * @param {boolean} [viaService] see Companion
  * @returns {CallState}
  */
-export const initialCall = (start) => ({
+export const initialCall = (start, viaService = false) => ({
   ...start, now: 0, serverTime: 0, effects: [], wakeAt: Infinity, entered: false, arriving: false,
   window: {
     hidden: false, narrow: false, compact: false, sideways: false, floating: false, pixelRatio: 1,
     gridWidth: 0, gridHeight: 0, cardsHeight: 0,
   },
+  companion: initialCompanion(start.preferences, viaService),
   panel: "", cameraMenuOpen: false, floor: { lowering: false, floorGivenAt: -Infinity }, links: new Map(),
   chat: initialChat(), notices: initialNotices(), problems: initialProblems(), people: initialPeople(),
   stage: initialStage(), reactions: initialReactions(), subtitles: initialSubtitles(),
@@ -101,9 +111,10 @@ export const initialCall = (start) => ({
  * @type {((state: CallState, before: Readonly<CallState>) => void)[]}
  */
 const RECONCILERS = [
+  reconcileCompanion, remindOfSpeakerMute,
   reconcileChat, announcePrivacy, reconcileSubtitles, reconcileSpokenLanguage, reconcileRoomMicrophone, reconcileStage,
   reconcileSizes, reconcilePeople, announceHands, announcePresenter, announceUnseenCamera, reconcileReactions,
-  reconcileKeys, reconcileNotices,
+  reconcileKeys, reconcileComposer, reconcileTransfers, reconcileNotices,
 ];
 
 /**

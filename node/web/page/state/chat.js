@@ -1,7 +1,7 @@
 // @ts-check
-// The chat: its messages, what is unread, and the user's draft.
+// The chat: its messages, and what is unread. composer.js has what the user is writing, and transfers.js the files.
+import { readAttachment } from "../client/attachment.js";
 import { write } from "../client/chat.js";
-import { maySendData } from "../client/participant.js";
 import { t } from "../i18n.js";
 import { emit, isDue } from "./effects.js";
 import { marksOf } from "./names.js";
@@ -10,7 +10,19 @@ import { announce, cue, notify, withdraw } from "./notices.js";
 /** @import { CallState } from "./call.js" */
 
 /**
- * @typedef {{id: string, from: string, text: string, edited?: boolean}} Incoming from is an identity
+ * @typedef {object} Incoming
+ * @property {string} id
+ * @property {string} from an identity
+ * @property {string} text
+ * @property {boolean} [edited]
+ * @property {string} [file] describes an attachment
+ * @property {number} [readers] how many a private message has, and otherwise 0
+ * @property {boolean} [toHosts] the sender's claim
+ *
+ * @typedef {object} Privacy who has a private message
+ * @property {boolean} hosts it is for the hosts and co-hosts
+ * @property {{identity: string, name: string}[]} to the readers of the user's own message
+ * @property {number} others the further readers of a received one
  *
  * @typedef {object} Message
  * @property {string} key unique in the chat, whereas each sender chooses its own IDs
@@ -22,7 +34,9 @@ import { announce, cue, notify, withdraw } from "./notices.js";
  * @property {number} timestamp on the node's clock, in Unix ms
  * @property {boolean} edited
  * @property {boolean} mine
- * @property {"pending" | "sent" | "failed" | ""} delivery "" unless it is the user's
+ * @property {"uploading" | "pending" | "sent" | "failed" | ""} delivery "" unless it is the user's
+ * @property {Privacy} [privacy] absent for a message to everyone
+ * @property {import("../client/attachment.js").Attachment} [file]
  *
  * @typedef {object} Chat
  * @property {Message[]} messages the oldest first
@@ -31,75 +45,67 @@ import { announce, cue, notify, withdraw } from "./notices.js";
  * @property {{message: Incoming, timeout: number}[]} unattributed messages whose sender is not in the roster yet
  * @property {number} unnumbered counts the messages without an ID
  * @property {string} draft
+ * @property {File | null} attachment of the draft
+ * @property {number | null} fileLimit in bytes: 0 if the user cannot send files, and null if they cannot get any either
+ * @property {ReadonlyMap<string, import("./transfers.js").Transfer>} transfers by the key of their message
+ * @property {ReadonlyMap<string, number>} fetched how often each file has been downloaded for a preview, by its ID
  */
 
 /** Older messages leave the page. */
 const MESSAGE_LIMIT = 500;
-/** The user's messages that wait for a receipt. */
-const PENDING_LIMIT = 20;
-/** In characters, and in bytes. Other pages cut a message at SIZE_LIMIT. */
-const LENGTH_LIMIT = 8000, SIZE_LIMIT = 16 << 10;
 /** In characters: how much of a message a notice shows. */
 const EXCERPT_LENGTH = 80;
-/** In ms. In a short roster, a message can overtake the update that names its sender. */
+/** In ms. A message can overtake the update that names its sender. */
 const SENDER_TIMEOUT = 1000;
 
 /** @returns {Chat} */
-export const initialChat = () =>
-  ({ messages: [], unread: [], deleted: new Set(), unattributed: [], unnumbered: 0, draft: "" });
+export const initialChat = () => ({
+  messages: [], unread: [], deleted: new Set(), unattributed: [], unnumbered: 0, draft: "", attachment: null,
+  fileLimit: null, transfers: new Map(), fetched: new Map(),
+});
 
 /** @param {{id: string, from: string}} message */
-const keyOf = ({ id, from }) => `${from}/${id}`;
+export const keyOf = ({ id, from }) => `${from}/${id}`;
+
+/** @param {Message} message */
+export const isUnderway = ({ delivery }) => delivery === "uploading" || delivery === "pending";
 
 /** @param {string} key of a message, whose notice goes when it is deleted */
 const topicOf = (key) => `chat/${key}`;
 
 /**
- * Returns how many characters must go from the end of a message, or 0.
- * @param {string} text
- */
-export function excessOf(text) {
-  if (text.length * 3 <= SIZE_LIMIT) return 0; // a UTF-16 code unit takes at most three bytes
-  const { read } = new TextEncoder().encodeInto(text.slice(0, LENGTH_LIMIT), new Uint8Array(SIZE_LIMIT));
-  return [...text.slice(read)].length;
-}
-
-/**
  * @param {CallState} state
- * @param {string} draft
+ * @param {string} key
+ * @param {Partial<Message>} changes
  */
-export function editDraft({ chat }, draft) {
-  chat.draft = draft;
+export function amendMessage({ chat }, key, changes) {
+  chat.messages = chat.messages.map((message) => (message.key === key ? { ...message, ...changes } : message));
 }
 
 /**
- * Sends the draft. If it cannot, the draft stays.
+ * Has one of the user's messages delivered, to the readers that it was written for.
  * @param {CallState} state
- * @param {string} id a random one
+ * @param {Message} message
  */
-export function sendDraft(state, id) {
-  const { chat, room: { self }, serverTime: timestamp } = state, text = chat.draft.trim();
-  if (!text || excessOf(text)) return; // the field says that it is too long
-  if (!maySendData(self)) return notify(state, t("chatForbidden"));
-  const pending = chat.messages.filter(({ delivery }) => delivery === "pending");
-  if (pending.length >= PENDING_LIMIT) return notify(state, t("chatNotSent"));
-  const from = self.identity;
-  chat.draft = "";
-  insert(state, {
-    key: keyOf({ id, from }), id, from, name: self.shortName, marks: marksOf(self), text, timestamp, edited: false,
-    mine: true, delivery: "pending",
-  });
-  if (state.room.keys) emit(state, { type: "deliverSealed", id, text });
-  else emit(state, { type: "deliver", id, packets: write(text, id, timestamp) });
+export function deliver(state, { id, text, file, privacy }) {
+  const outgoing = {
+    id, text, ...file && { file: JSON.stringify(file) }, ...privacy && { to: privacy.to, toHosts: privacy.hosts },
+  };
+  if (state.room.keys) emit(state, { type: "deliverSealed", message: outgoing });
+  else emit(state, { type: "deliver", id, packets: write(outgoing, state.serverTime) });
 }
 
 /**
+ * A node accepts a private message even if its readers have just left.
  * @param {CallState} state
  * @param {import("../client/outbox.js").Receipt} receipt for one of the user's messages
  */
-export function settleMessage({ chat }, { id, delivered }) {
-  chat.messages = chat.messages.map((message) => (message.mine && message.id === id
-    ? { ...message, delivery: delivered ? "sent" : "failed" } : message));
+export function settleMessage(state, { id, delivered }) {
+  const { chat, room } = state, message = chat.messages.find((other) => other.mine && other.id === id);
+  if (!message) return;
+  const sent = delivered && (message.privacy?.to.some(({ identity }) => room.participants.has(identity)) ?? true);
+  amendMessage(state, message.key, { delivery: sent ? "sent" : "failed" });
+  if (!sent && message.privacy) notify(state, t("privateNotSent"), { important: true });
 }
 
 /**
@@ -109,7 +115,7 @@ export function settleMessage({ chat }, { id, delivered }) {
  */
 export function receiveMessage(state, message) {
   const { chat, room } = state;
-  if (room.participants.has(message.from) || !room.short) return show(state, message);
+  if (room.participants.has(message.from) || !message.from) return show(state, message);
   chat.unattributed = [...chat.unattributed, { message, timeout: state.now + SENDER_TIMEOUT }].slice(-MESSAGE_LIMIT);
 }
 
@@ -117,21 +123,28 @@ export function receiveMessage(state, message) {
  * @param {CallState} state
  * @param {Incoming} incoming
  */
-function show(state, { id, from, text, edited = false }) {
+function show(state, { id, from, text, edited = false, file, readers = 0, toHosts = false }) {
   const { chat, room, panel } = state, sender = room.participants.get(from), mine = from === room.self.identity;
   if (!id) chat.unnumbered += 1;
   const key = id ? keyOf({ id, from }) : String(chat.unnumbered), known = chat.messages.find((m) => m.key === key);
-  if (chat.deleted.has(key) || (known && !edited)) return;
+  // A private edit would show a host another text than everyone else reads.
+  if (chat.deleted.has(key) || (known && (!edited || (readers && !known.privacy)))) return;
+  const privacy = readers ? { hosts: toHosts && room.self.role !== "", to: [], others: readers - 1 } : known?.privacy;
   if (known) {
-    chat.messages = chat.messages.map((message) => (message === known ? { ...known, text, edited } : message));
+    amendMessage(state, key, { text, edited });
   } else {
     const name = sender?.shortName ?? from, marks = sender ? marksOf(sender) : "";
-    insert(state, { key, id, from, name, marks, text, timestamp: state.serverTime, edited, mine, delivery: "" });
+    insert(state, {
+      key, id, from, name, marks, text, timestamp: state.serverTime, edited, mine, delivery: "", privacy,
+      file: readAttachment(file),
+    });
   }
   if (mine) return;
   const name = sender?.name ?? from, topic = topicOf(key);
   if (panel !== "chat" || state.window.hidden) cue(state, "message");
-  if (panel === "chat") announce(state, t("said", { name, text }), { topic, polite: true });
+  if (panel === "chat") announce(state, t(privacy ? "saidPrivately" : "said", { name, text }), { topic, polite: true });
+  // The screen may be shared, or projected in a room.
+  else if (privacy) notify(state, t("privateReceived", { name }), { topic, important: true });
   else notify(state, t("said", { name, text: text.slice(0, EXCERPT_LENGTH) }), { topic });
 }
 
@@ -140,9 +153,11 @@ function show(state, { id, from, text, edited = false }) {
  * @param {Message} message
  * @param {number} [position] by default the end
  */
-function insert({ chat, panel }, message, position = chat.messages.length) {
+export function insert({ chat, panel }, message, position = chat.messages.length) {
   const { messages, unread } = chat;
-  chat.messages = [...messages.slice(0, position), message, ...messages.slice(position)].slice(-MESSAGE_LIMIT);
+  const all = [...messages.slice(0, position), message, ...messages.slice(position)];
+  const oldest = all.length > MESSAGE_LIMIT ? all.find((other) => !isUnderway(other)) : undefined;
+  chat.messages = all.filter((other) => other !== oldest);
   if (panel !== "chat" && !message.mine) chat.unread = [...unread, message.key].slice(-MESSAGE_LIMIT);
 }
 
@@ -175,7 +190,7 @@ export function mergeHistory(state, { messages, deleted = [] }) {
   const { chat, room } = state;
   for (const message of deleted) removeMessage(state, message);
   const known = new Set(chat.messages.map(({ key }) => key));
-  for (const { id, identity: from, name = from, role, text = "", sent_ms: timestamp } of messages) {
+  for (const { id, identity: from, name = from, role, text = "", file, sent_ms: timestamp } of messages) {
     const key = keyOf({ id, from });
     if (known.has(key) || chat.deleted.has(key) || !text.trim()) continue;
     known.add(key);
@@ -183,7 +198,7 @@ export function mergeHistory(state, { messages, deleted = [] }) {
     const later = chat.messages.findIndex((message) => message.timestamp > timestamp);
     insert(state, {
       key, id, from, name: sender?.shortName ?? name, marks: marksOf(sender ?? { role }), text, timestamp, mine,
-      edited: false, delivery: mine ? "sent" : "",
+      edited: false, delivery: mine ? "sent" : "", file: readAttachment(file),
     }, later < 0 ? undefined : later);
   }
 }
@@ -203,13 +218,14 @@ export function removeMessage(state, message) {
 }
 
 /**
- * Empties the chat for another room. The draft stays.
+ * Empties the chat for another room. The draft stays, and downloads continue.
  * @param {CallState} state
  */
 export function clearChat(state) {
-  const { messages, draft } = state.chat;
-  if (messages.some(({ delivery }) => delivery === "failed")) notify(state, t("chatLeftBehind"), { important: true });
-  state.chat = { ...initialChat(), draft };
+  const { messages, draft, attachment, fileLimit, transfers, fetched } = state.chat;
+  const unsent = messages.some(({ delivery }) => delivery !== "" && delivery !== "sent");
+  if (unsent) notify(state, t("chatLeftBehind"), { important: true });
+  state.chat = { ...initialChat(), draft, attachment, fileLimit, transfers, fetched };
 }
 
 /** @param {CallState} state */

@@ -47,11 +47,12 @@ export class ChatHistory {
   }
 
   /**
-   * Uploads a copy of a delivered message, if the session's node does not record the chat.
+   * Uploads a copy of a delivered message to everyone, if the session's node does not record the chat.
    * @param {import("../client/outbox.js").Receipt} receipt
    */
   keep({ id, delivered, sentAt }) {
-    const call = this.#call, { messages } = call.state.chat, at = messages.findIndex((m) => m.mine && m.id === id);
+    const call = this.#call, messages = call.state.chat.messages.filter(({ privacy }) => !privacy);
+    const at = messages.findIndex((message) => message.mine && message.id === id);
     if (!delivered || at < 0 || this.#session.recordsChat) return;
     const copy = { id, text: messages[at].text, previous: messages[at - 1]?.id ?? "", sentAt };
     this.#uploads = this.#uploads.then(async () => {

@@ -2,6 +2,7 @@
 // What the call says in passing: notices that take turns in the header, and announcements for screen readers.
 import { t } from "../i18n.js";
 import { emit, isDue } from "./effects.js";
+import { isSilent } from "./silence.js";
 
 /** @import { CallState, Cue } from "./call.js" */
 
@@ -118,7 +119,7 @@ export function welcome(state, greeting) {
 export function reportDevice(state, key, label) {
   const { notices, entered } = state;
   if (label) notify(state, t(key, { label }), { topic: key, important: true });
-  else if (!SPOKEN_ONLY.test(key)) notify(state, t(key), { important: key === "screenAudioWithheld" });
+  else if (!SPOKEN_ONLY.test(key)) notify(state, t(key), { important: key.endsWith("AudioWithheld") });
   else if (entered) notices.spoken = [...notices.spoken, create(state, t(key))]; // the join may still mute the user
 }
 
@@ -129,6 +130,7 @@ export function reportDevice(state, key, label) {
  */
 export function cue(state, name) {
   const { room, preferences } = state;
+  if (isSilent(state)) return;
   if (preferences.sounds && (room.self.role || room.count <= SMALL_MEETING_LIMIT)) emit(state, { type: "cue", name });
 }
 
@@ -137,7 +139,7 @@ export function cue(state, name) {
  * @param {CallState} state
  */
 export function ring(state) {
-  emit(state, { type: "chime" });
+  if (!isSilent(state)) emit(state, { type: "chime" });
 }
 
 /** @param {CallState} state */

@@ -2,6 +2,7 @@
 // The participant list: its search, its order, and whose actions are shown.
 import { inAudience } from "../client/participant.js";
 import { language } from "../i18n.js";
+import { roomDeviceOf, seatingMarks } from "./companion.js";
 import { emit } from "./effects.js";
 import { marksOf } from "./names.js";
 import { onlyListens } from "./permissions.js";
@@ -24,7 +25,8 @@ const withoutAccents = (text) => text.normalize("NFD").replace(/\p{M}/gu, "").to
 
 /**
  * Returns the participants whose name or role contains every word of the query, ignoring case and accents. The user
- * comes first, then raised hands in order, then hosts, then the others by name.
+ * comes first, then raised hands in order, then hosts, then the others by name. Of those, companions follow the
+ * participant whose device has their audio, and are also found by that name.
  * @param {Pick<CallState["room"], "participants" | "self">} room
  * @param {string} query
  */
@@ -33,9 +35,18 @@ export function search({ participants, self }, query) {
   const { compare } = new Intl.Collator(language, { numeric: true });
   /** @param {Participant} p */
   const rank = (p) => (p === self ? 0 : p.hand ? 1 : p.role ? 2 : 3);
+  const seating = seatingMarks({ participants });
   return [...participants.values()]
-    .filter((p) => words.every((word) => withoutAccents(`${p.shortName} ${marksOf(p)}`).includes(word)))
-    .sort((a, b) => rank(a) - rank(b) || a.hand - b.hand || compare(a.shortName, b.shortName));
+    .filter((p) => words.every((word) =>
+      withoutAccents(`${p.shortName} ${marksOf(p)} ${seating.get(p.identity) ?? ""}`).includes(word)))
+    .map((p) => {
+      const device = rank(p) === 3 ? roomDeviceOf({ participants }, p.companion) : undefined;
+      return { p, leader: device ?? p, rank: device?.role ? 2 : rank(p) };
+    })
+    .sort((a, b) => a.rank - b.rank || a.p.hand - b.p.hand || compare(a.leader.shortName, b.leader.shortName)
+      || compare(a.leader.identity, b.leader.identity) || Number(a.p !== a.leader) - Number(b.p !== b.leader)
+      || compare(a.p.shortName, b.p.shortName))
+    .map(({ p }) => p);
 }
 
 /**

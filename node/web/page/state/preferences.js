@@ -15,6 +15,8 @@ const DEFAULTS = {
   lowBandwidth: false,
   /** The user's own camera has no tile. It is still published. */
   selfViewHidden: false,
+  /** A Recipient of composer.js, in JSON. */
+  chatRecipient: JSON.stringify("everyone"),
   subtitlesSize: "medium",
   /** ISO 639-1, or "" to have it detected. */
   spokenLanguage: "",
@@ -22,6 +24,11 @@ const DEFAULTS = {
   roomMicrophone: false,
   /** "on" or "off" overrides roomMicrophone in this meeting and this tab. A host can set it too. */
   roomMicrophoneHere: "",
+  /** "I am in the meeting room", as the value of its attribute, or "". */
+  companion: "",
+  /** The name of a room outside which that mode is suspended, or "". */
+  companionOnlyIn: "",
+  speakerMuted: false,
 };
 
 /** @typedef {typeof DEFAULTS} Preferences */
@@ -37,10 +44,14 @@ const KEYS = {
   view: [memory, "view"],
   lowBandwidth: [tabMemory, "low-bandwidth"],
   selfViewHidden: [memory, "self-view-hidden"],
+  chatRecipient: [tabMemory, "chat-recipient.{meeting}"],
   subtitlesSize: [memory, "subtitles-size"],
   spokenLanguage: [memory, "spoken-language"],
   roomMicrophone: [memory, "room-microphone"],
   roomMicrophoneHere: [tabMemory, "room-microphone.{meeting}"],
+  companion: [tabMemory, "companion.{meeting}"],
+  companionOnlyIn: [tabMemory, "companion-only-in.{meeting}"],
+  speakerMuted: [tabMemory, "speaker-muted.{meeting}"],
 };
 
 const NAMES = /** @type {(keyof Preferences)[]} */ (Object.keys(DEFAULTS));
@@ -74,6 +85,16 @@ export function savePreferences(meeting, preferences, before) {
     const value = preferences[name];
     KEYS[name][0].set(keyOf(name, meeting), typeof value === "string" ? value : value ? "on" : "off");
   }
+}
+
+/**
+ * Changes preferences outside a call.
+ * @param {string} meeting its ID
+ * @param {Partial<Preferences>} changes
+ */
+export function storePreferences(meeting, changes) {
+  const before = loadPreferences(meeting);
+  savePreferences(meeting, { ...before, ...changes }, before);
 }
 
 /**

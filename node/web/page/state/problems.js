@@ -6,6 +6,7 @@ import { language, t } from "../i18n.js";
 import { emit } from "./effects.js";
 import { INPUTS } from "./model/inputs.js";
 import { notify } from "./notices.js";
+import { isSilent } from "./silence.js";
 
 /** @import { CallState } from "./call.js" */
 
@@ -45,9 +46,11 @@ export const levelOf = (keys) =>
  * Returns the key of the text that explains why the user hears nothing, or "".
  * @param {Readonly<CallState>} state
  */
-export function silenceOf({ devices: { connection }, room, problems }) {
+export function silenceOf(state) {
+  const { devices: { connection }, room, problems } = state;
   if (connection.waiting) return "readmitting";
   if (connection.phase === "reconnecting" && !room.moving) return "reconnecting";
+  if (isSilent(state)) return "";
   return problems.audioElsewhere ? "audioElsewhere" : problems.audioBlocked ? "soundBlocked" : "";
 }
 

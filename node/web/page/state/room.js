@@ -6,6 +6,7 @@ import { clearChat } from "./chat.js";
 import { emit } from "./effects.js";
 import { SMALL_MEETING_LIMIT, notify, welcome } from "./notices.js";
 import { followSelf } from "./permissions.js";
+import { isCompanion } from "./silence.js";
 import { startSession } from "./subtitles.js";
 
 /** @import { Participant } from "../client/participant.js" */
@@ -65,10 +66,11 @@ function enter(state) {
   const { room, meeting, preferences } = state;
   Object.assign(state, { entered: true, arriving: false });
   if (preferences.lowBandwidth) notify(state, t("lowBandwidthOn"), { important: true });
+  if (state.devices.unprocessed && !isCompanion(state)) notify(state, t("unprocessedOn"), { important: true });
   const alone = room.count === 1 ? t(meeting.invitation ? "aloneInvite" : "alone") : "";
   welcome(state, `${t("connected")} ${alone}`.trim());
   emit(state, { type: "focus", ids: ["meeting-name"] });
-  emit(state, { type: "takeAudio" });
+  if (!isCompanion(state)) emit(state, { type: "takeAudio" });
 }
 
 /** @param {CallState} state */

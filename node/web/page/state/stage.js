@@ -4,6 +4,7 @@
 // 2. pins.js, pair.js and stage.js choose the large one, if any.
 // 3. pair.js, pinnedlayout.js or stage.js computes the sizes, and how many tiles fit.
 // 4. seating.js chooses those of the current page.
+import { microphoneOff } from "../client/participant.js";
 import { t } from "../i18n.js";
 import { emit, justEntered } from "./effects.js";
 import { arrangePair, partnerOf } from "./layout/pair.js";
@@ -15,6 +16,7 @@ import { Spotlight, arrange, large } from "./layout/stage.js";
 import { captionOf } from "./names.js";
 import { notify } from "./notices.js";
 import { onlyListens } from "./permissions.js";
+import { isCompanion } from "./silence.js";
 
 /** @import { CallState } from "./call.js" */
 /** @import { Tile } from "./layout/tiles.js" */
@@ -119,6 +121,7 @@ export function reconcileStage(state, before) {
   const { stage, room, window, preferences, now } = state;
   const participants = [...room.participants.values()].filter((participant) => !onlyListens(participant));
   const allTiles = stage.allTiles = tilesOf(participants, room.self);
+  for (const tile of allTiles.values()) if (isIdleCompanion(tile)) allTiles.delete(tile.key);
   // A call of two keeps its layout without the inset, so the hidden tile still counts here.
   const other = partnerOf([...allTiles.values()]);
   if (preferences.selfViewHidden) allTiles.delete(room.self.identity);
@@ -143,15 +146,24 @@ export function reconcileStage(state, before) {
   if (!stage.expanded) stage.seating = seat(stage.seating, allTiles, fixed, seats, now);
 
   const shown = (stage.expanded ? fixed : stage.seating.shown).flatMap((key) => allTiles.get(key) ?? []);
+  const cameras = !preferences.lowBandwidth && !isCompanion(state);
   stage.tiles = shown.map((tile) => {
     const { key, screen, mine } = tile;
-    const wanted = screen || !preferences.lowBandwidth || pins.interpreters.includes(key);
+    const wanted = screen || cameras || pins.interpreters.includes(key);
     return { ...tile, big: key === staged, pinned: isPinned(pins, key), received: wanted && !mine };
   });
   const shapes = [...stage.shapes].filter(([key]) => stage.tiles.some((tile) => tile.key === key));
   if (shapes.length < stage.shapes.size) stage.shapes = new Map(shapes);
   stage.floating = window.floating ? floatingKeys(stage) : [];
 }
+
+/**
+ * The room's camera shows those who sit there, and a full table would fill the grid with avatars. A client that sets
+ * the attribute and still speaks keeps its tile.
+ * @param {Tile} tile
+ */
+const isIdleCompanion = ({ sid, mine, participant }) =>
+  participant.companion !== "" && !sid && !mine && !participant.hand && microphoneOff(participant);
 
 /**
  * @param {CallState} state

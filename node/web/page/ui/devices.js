@@ -1,5 +1,5 @@
 // @ts-check
-// The fields that the lobby and the call's menus share: a device's select, a filter's checkbox, and a camera preview.
+// The fields that the lobby and the call's menus share: a device's select, the noise filter, and a camera preview.
 import { t } from "../i18n.js";
 import { chime } from "../media/cues.js";
 import { canChooseSpeaker, showVideo } from "../media/playback.js";
@@ -31,16 +31,16 @@ export function deviceSelect(id, kind, devices, controller) {
 
 /**
  * @param {string} id
- * @param {"camera" | "microphone"} input
  * @param {Devices} devices
  * @param {Controller} controller
  */
-export function filterCheckbox(id, input, devices, controller) {
-  const { filtered } = devices.inputs[input];
-  // On a node without the libraries, the user must still be able to turn a filter off.
+export function denoiseCheckbox(id, devices, controller) {
+  const { filtered } = devices.inputs.microphone;
+  // On a node without the libraries, the user must still be able to turn the filter off.
   const hidden = !("effects" in document.body.dataset) && !filtered;
-  return checkbox(t(input === "camera" ? "blur" : "denoise"), {
-    id, checked: filtered, onchange: ({ target }) => controller.choose({ type: "filter", input, on: target.checked }),
+  return checkbox(t("denoise"), {
+    id, checked: filtered,
+    onchange: ({ target }) => controller.choose({ type: "filter", input: "microphone", on: target.checked }),
   }, { hidden });
 }
 

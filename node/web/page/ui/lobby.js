@@ -4,9 +4,11 @@ import { millis, t } from "../i18n.js";
 import { measureLevel } from "../media/level.js";
 import { chosenRegion, editFields, nearestRegion } from "../state/lobby.js";
 import { capital } from "../state/names.js";
-import { deviceSelect, filterCheckbox, speakerTest, video } from "./devices.js";
+import { lobbyBackgrounds } from "./backgrounds.js";
+import { denoiseCheckbox, deviceSelect, speakerTest, video } from "./devices.js";
 import { h } from "./elements.js";
-import { box, heading, hint, icon, toolButton } from "./widgets.js";
+import { unprocessedCheckbox } from "./processing.js";
+import { box, checkbox, heading, hint, icon, toolButton } from "./widgets.js";
 
 /** @import { Lobby } from "../lobby.js" */
 /** @import { Fields } from "../state/lobby.js" */
@@ -36,7 +38,7 @@ const METER_DECAY = 0.8;
 export function lobbyView(lobby, partsView) {
   if (!lobby.state.shown) return h("main", { id: "lobby", hidden: true });
   const parts = partsView?.() ?? {};
-  const { message, failed, otherTab, joining, devices: { connection } } = lobby.state;
+  const { message, failed, otherTab, joining, devices: { connection, companion } } = lobby.state;
   const waitsForServer = connection.phase === "joining" && connection.failures > 0;
   return h("main", { id: "lobby" },
     h("header", { class: "brand" }, icon("knot"), h("p", { class: "wordmark" }, "maille"), h("p", {}, t("tagline"))),
@@ -44,9 +46,10 @@ export function lobbyView(lobby, partsView) {
       heading("h1", parts.title ?? t("joinTitle"), { id: "join-title", dir: "auto" }),
       parts.notice,
       h("p", { id: "problem", class: ["alert", !failed && "calm"], role: "alert", hidden: !message }, message),
-      h("p", { id: "other-tab", class: "alert calm", role: "status", hidden: !otherTab }, t("otherTab")),
+      h("p", { id: "other-tab", class: "alert calm", role: "status", hidden: !otherTab || companion }, t("otherTab")),
       identityFields(lobby, parts.nameLimit ?? NAME_LIMIT),
       parts.waiting,
+      companionChoice(lobby),
       setup(lobby, Boolean(parts.listens)),
       h("button", { id: "go", class: "primary", type: "submit", disabled: joining },
         t(!joining ? "join" : waitsForServer ? "waitingForServer" : "joining")),
@@ -96,6 +99,14 @@ function identityFields(lobby, nameLimit) {
       field("token", { ...literal, "aria-describedby": "token-hint" }), hint(t("tokenHint"), { id: "token-hint" })));
 }
 
+/** @param {Lobby} lobby */
+const companionChoice = (lobby) => box("companion-part",
+  checkbox(t("companionStart"), {
+    id: "with-companion", checked: lobby.state.devices.companion, "aria-describedby": "companion-hint",
+    onchange: ({ target }) => lobby.chooseCompanion(target.checked),
+  }),
+  hint(t("companionHint"), { id: "companion-hint" }));
+
 /**
  * The preview: the camera, the microphone's level, and the choice of devices.
  * @param {Lobby} lobby
@@ -109,11 +120,13 @@ function setup(lobby, hidden) {
   /** @param {"microphone" | "camera"} input */
   const toggle = (input) => {
     const { wanted } = inputs[input], symbol = `${input === "camera" ? "cam" : "mic"}${wanted ? "" : "-off"}`;
+    const barred = input === "microphone" && devices.companion;
     return toolButton(symbol, t(input), {
       id: `with-${input}`, class: ["tool", !wanted && "off"], role: "switch", "aria-checked": wanted,
+      "aria-disabled": barred || null, "aria-describedby": barred ? "companion-hint" : null,
       onclick() {
-        lobby.set({ deviceNotice: "" });
-        controller.choose({ type: "want", input, on: !wanted });
+        lobby.set({ deviceNotice: barred ? t("companionHint") : "" });
+        if (!barred) controller.choose({ type: "want", input, on: !wanted });
       },
     });
   };
@@ -129,16 +142,18 @@ function setup(lobby, hidden) {
       }, t("previewStart"))),
     box("switches", DEVICES.map(toggle)),
     hint([...problems, deviceNotice].join(" ").trim(), { id: "preview-problem", role: "status" }),
-    box("choices two",
-      filterCheckbox("with-denoise", "microphone", devices, controller),
-      filterCheckbox("with-blur", "camera", devices, controller)),
+    lobbyBackgrounds(devices, controller),
+    !devices.companion && !devices.unprocessed && denoiseCheckbox("with-denoise", devices, controller),
     levelMeter(microphone),
     h("details", {},
       h("summary", {}, t("chooseDevices")),
       deviceSelect("camera-choice", "camera", devices, controller),
-      deviceSelect("microphone-choice", "microphone", devices, controller),
-      deviceSelect("speaker-choice", "speaker", devices, controller),
-      speakerTest("chime", controller)));
+      !devices.companion && [
+        deviceSelect("microphone-choice", "microphone", devices, controller),
+        deviceSelect("speaker-choice", "speaker", devices, controller),
+        speakerTest("chime", controller),
+        box("processing-part", unprocessedCheckbox("with-unprocessed", devices, controller)),
+      ]));
 }
 
 /**

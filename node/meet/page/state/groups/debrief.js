@@ -28,8 +28,8 @@ const CHAT_LIMIT = 10, ANNOUNCEMENT_LIMIT = 50;
 function keep(state, chat, deleted) {
   const earlier = (state.chats.find(({ room }) => room === chat.room)?.messages ?? [])
     .filter(({ key }) => !deleted.has(key));
-  const own = chat.messages.filter(({ from, delivery }) => from !== "" && delivery !== "failed");
-  const messages = [...earlier.filter(({ key }) => !own.some((message) => message.key === key)), ...own]
+  const own = chat.messages.filter(({ from, delivery }) => from !== "" && !["failed", "uploading"].includes(delivery));
+  const messages = [...earlier.filter(({ key }) => !chat.messages.some((message) => message.key === key)), ...own]
     .sort((a, b) => a.timestamp - b.timestamp);
   const others = state.chats.filter(({ room }) => room !== chat.room);
   state.chats = messages.length > 0 ? [...others, { ...chat, messages }].slice(-CHAT_LIMIT) : others;

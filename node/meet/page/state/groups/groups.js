@@ -2,16 +2,18 @@
 // Breakout groups during a call. The server moves the participants, so this only shows the groups and sends requests.
 import { tabMemory } from "../../../../web/page/browser/storage.js";
 import { t } from "../../../../web/page/i18n.js";
+import { limitCompanion } from "../../../../web/page/state/companion.js";
 import { Feedback } from "../../../../web/page/state/feedback.js";
 import { cue, notify } from "../../../../web/page/state/notices.js";
 import { closePanel } from "../../../../web/page/state/panels.js";
+import { isCompanion } from "../../../../web/page/state/silence.js";
 import { Store } from "../../../../web/page/state/store.js";
 import { Feed } from "../feed.js";
 import { Countdown } from "./countdown.js";
 import { Debrief } from "./debrief.js";
 import { defaultName } from "./layout.js";
 import { Planner, setPeople } from "./planner.js";
-import { groupOfRoom } from "./room.js";
+import { groupOfRoom, mainRoomOf } from "./room.js";
 
 /**
  * @typedef {{id: string, name: string, help?: boolean}} Group
@@ -31,6 +33,7 @@ import { groupOfRoom } from "./room.js";
  * @property {boolean} may_choose
  * @property {boolean} [may_return] to the main room, and from there to home
  * @property {string} [home]
+ * @property {string} [invited] the ID of the group that waits for a companion, whom the server does not move unasked
  * @property {boolean} [help] the main room calls for a host
  * @property {string[]} [latecomers] the names of those who wait there without a host
  * @property {number} left_ms
@@ -104,6 +107,12 @@ export class Groups extends Store {
     return mayReturn && !own ? groups.find(({ id }) => id === home) : undefined;
   }
 
+  /** The group that the user, a companion in the main room, is asked to join. */
+  get invited() {
+    const { groups, own, invited } = this.state.overview;
+    return !own && isCompanion(this.call.state) ? groups.find(({ id }) => id === invited) : undefined;
+  }
+
   /** Whether the user's room has called for a host. */
   get helpAsked() { return Boolean((this.own ?? this.state.overview).help); }
 
@@ -154,6 +163,24 @@ export class Groups extends Store {
 
   /** @param {string} group its ID, or "" for the main room */
   enter(group) { return this.#feed.command("/groups/choose", { group }); }
+
+  /**
+   * Accepts a companion's invitation. The audio only starts once the user has arrived in the group.
+   * @param {string} group its ID
+   * @param {boolean} withAudio
+   */
+  async accept(group, withAudio) {
+    this.useAudio(withAudio);
+    try {
+      await this.enter(group);
+    } catch (err) {
+      if (!groupOfRoom(this.call.state.room.name)) this.useAudio(false);
+      throw err;
+    }
+  }
+
+  /** @param {boolean} on whether a companion has audio in the groups, until they return to the main room */
+  useAudio(on) { this.call.update(limitCompanion, on ? mainRoomOf(this.call.state.room.name) : ""); }
 
   /**
    * @param {string[]} ids of people

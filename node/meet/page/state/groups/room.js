@@ -6,3 +6,9 @@
  * @param {string} room
  */
 export const groupOfRoom = (room) => room.split("-group-")[1] ?? "";
+
+/**
+ * Returns the name of the main room of a room's meeting.
+ * @param {string} room
+ */
+export const mainRoomOf = (room) => room.split("-group-")[0];

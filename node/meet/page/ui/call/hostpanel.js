@@ -52,6 +52,7 @@ export function hostPanel(moderation) {
           toggle(controls, "lock", "lock"),
           toggle(controls, "allow-screen", "screenForAll"),
           !encrypted && [toggle(controls, "webinar", "webinar"), toggle(controls, "chat-history", "chatHistory")],
+          toggle(controls, "private-chat", "privateChat"),
           menu(controls, "chat-mode", t("chatMode"), chatModes)),
         !encrypted && !session.subtitles && hint(t("subtitlesMissing")),
         !encrypted && session.subtitles && box("group",

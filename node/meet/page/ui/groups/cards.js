@@ -1,7 +1,9 @@
 // @ts-check
 // The cards above the tiles while groups are open: where the user is, and who needs a host.
 import { t } from "../../../../web/page/i18n.js";
+import { isCompanion } from "../../../../web/page/state/silence.js";
 import { h } from "../../../../web/page/ui/elements.js";
+import { button } from "../../../../web/page/ui/widgets.js";
 import { formatDuration } from "../../state/format.js";
 import { GROUPS_PANEL } from "../../state/groups/groups.js";
 import { answerOf, cardAction, panelButton } from "../call/cardbuttons.js";
@@ -13,7 +15,31 @@ import { answerOf, cardAction, panelButton } from "../call/cardbuttons.js";
 const NAME_LIMIT = 3;
 
 /** @param {Groups} groups */
-export const groupCards = (groups) => [placeCard(groups), helpCard(groups)];
+export const groupCards = (groups) => [placeCard(groups), companionCard(groups), helpCard(groups)];
+
+/**
+ * Asks a companion before a move, and offers audio to one who is in a group without it.
+ * @param {Groups} groups
+ * @returns {Card}
+ */
+function companionCard(groups) {
+  const { invited, own, call } = groups, label = t("groupsJoinWithAudio");
+  /** @type {Card} */
+  const card = { id: "groups-companion", level: "info", live: { role: "status" }, text: "" };
+  if (own && isCompanion(call.state)) {
+    const controls = button(t("enableSound"), { id: "groups-audio" }, () => groups.useAudio(true));
+    return { ...card, text: t("groupsWithoutAudio"), controls };
+  }
+  if (!invited) return card;
+  const withAudio = cardAction(groups, GROUPS_PANEL, label, { id: "groups-accept", class: "primary" },
+    () => groups.accept(invited.id, true));
+  const silently = cardAction(groups, GROUPS_PANEL, t("groupsJoinSilently"), { id: "groups-accept-silently" },
+    () => groups.accept(invited.id, false));
+  return {
+    ...card, text: t("groupsInvited", { name: invited.name }), controls: [withAudio, silently],
+    answer: answerOf(label, withAudio),
+  };
+}
 
 /**
  * @param {Groups} groups
@@ -31,7 +57,7 @@ function placeCard(groups) {
   const look = (id, icon, brief) => ({ id, icon, class: brief ? "brief" : "" });
   return {
     id: "groups-place", level: "info", live: { role: "status" },
-    text: own ? t("groupsYouAreIn", { name: own.name }) : open ? t(outside) : "",
+    text: own ? t("groupsYouAreIn", { name: own.name }) : open && !groups.invited ? t(outside) : "",
     controls: open && [
       seconds !== undefined && h("span", { id: "groups-timer", role: "timer" }, formatDuration(seconds)),
       !moderates && (own || !mayChoose) && cardAction(groups, GROUPS_PANEL, helpLabel,

@@ -11,7 +11,7 @@ import { NO_KEY } from "./status.js";
  * @typedef {object} Handlers
  * @property {(packet: DataPacketInit) => void} send a message of the key agreement, which may get lost
  * @property {(id: string, packets: DataPacketInit[] | null) => void} sealed a chat message; null if it cannot be sent
- * @property {(message: {id: string, from: string, text: string}) => void} opened a chat message
+ * @property {(message: import("./sealedchat.js").Opened) => void} opened a chat message
  * @property {() => void} changed status or missed
  * @property {() => void} keyframe the videos that the page sends need one
  * @property {() => void} failed the worker has stopped, so nothing is sent or played any more
@@ -24,6 +24,10 @@ const CHECK_INTERVAL = 2000, SILENT_CHECK_LIMIT = 5;
 
 /** @param {string} mimeType of a video codec */
 export const isEncryptable = (mimeType) => VIDEO_CODECS.includes(mimeType.toLowerCase());
+
+/** @param {import("./sealedchat.js").Copy} copy */
+const packetOf = ({ payload, reader }) =>
+  ({ user: { topic: Topic.SEALED_CHAT, payload }, ...reader && { destinationIdentities: [reader] } });
 
 export class Encryption {
   status = NO_KEY;
@@ -84,8 +88,7 @@ export class Encryption {
     if (output.type === "keyframe") return on?.keyframe();
     const current = "room" in output && output.room === this.#room;
     if (output.type === "sealed") {
-      const { id, payload } = output;
-      return on?.sealed(id, payload && current ? [{ user: { topic: Topic.SEALED_CHAT, payload } }] : null);
+      return on?.sealed(output.id, output.copies && current ? output.copies.map(packetOf) : null);
     }
     if (!current && output.type !== "status") return undefined; // an earlier room's list was in use until now
     if (output.type === "opened") return on?.opened(output.message);
@@ -181,11 +184,8 @@ export class Encryption {
     this.#posted.room = "";
   }
 
-  /**
-   * @param {string} id
-   * @param {string} text
-   */
-  write(id, text) { this.#post({ type: "write", id, text }); }
+  /** @param {import("../outbox.js").Outgoing} message */
+  write(message) { this.#post({ type: "write", message }); }
 
   /**
    * @param {DataPacket} packet

@@ -2,6 +2,7 @@
 // All that has access to a call's keys. It runs in a worker, and the page reaches it through Commands and Reports.
 import { Acquaintances } from "./acquaintances.js";
 import { Agreement } from "./agreement.js";
+import { Cards, isCard } from "./cards.js";
 import { Cipher } from "./cipher.js";
 import { Keyring } from "./keyring.js";
 import { SealedChat } from "./sealedchat.js";
@@ -14,12 +15,12 @@ import { contextOf } from "./wire.js";
  * @typedef {{type: "room", name: string, self: {identity: string, name: string}, presence: Presence}
  *   | {type: "departed", identity: string, removed: boolean}
  *   | {type: "keys", from: string, payload: Uint8Array}
- *   | {type: "write", id: string, text: string}
+ *   | {type: "write", message: import("../outbox.js").Outgoing}
  *   | {type: "read", payload: Uint8Array}} Command
  *
  * @typedef {{type: "keys", payload: Uint8Array, to: string[]}
- *   | {type: "sealed", id: string, payload: Uint8Array | null}
- *   | {type: "opened", message: {id: string, from: string, text: string}}
+ *   | {type: "sealed", id: string, copies: import("./sealedchat.js").Copy[] | null}
+ *   | {type: "opened", message: import("./sealedchat.js").Opened}
  *   | {type: "missed"}
  *   | {type: "status", status: import("./status.js").Status}} Report
  *
@@ -29,6 +30,7 @@ import { contextOf } from "./wire.js";
  * @property {Uint8Array} context
  * @property {KeyAgreement} agreement
  * @property {SealedChat} chat
+ * @property {Cards} cards
  * @property {{from: string, payload: Uint8Array}[]} inbox
  * @property {Presence} presence
  * @property {unknown[]} reported what the last status depended on
@@ -69,7 +71,7 @@ export class Vault {
     if (!room) return;
     if (command.type === "departed") room.agreement.departed(command.identity, command.removed, now);
     else if (command.type === "keys" && room.inbox.length < INBOX_LIMIT) room.inbox.push(command);
-    else if (command.type === "write") room.chat.write(command.id, command.text, now);
+    else if (command.type === "write") room.chat.write(command.message, now);
     else if (command.type === "read") room.chat.receive(command.payload, now);
   }
 
@@ -81,19 +83,21 @@ export class Vault {
   #enter(name, self) {
     const { meeting, keys } = this.#options, context = contextOf(meeting, name), keyring = new Keyring();
     const report = (/** @type {Report} */ message) => this.#options.report(message, name);
+    /** @type {(payload: Uint8Array, to: string[]) => void} */
+    const transmit = (payload, to) => report({ type: "keys", payload, to });
+    const cards = new Cards({ keys, context }, keyring, transmit);
     this.#room?.chat.close();
     this.#acquaintances.enterRoom();
     this.cipher.keyring = keyring;
     report({ type: "status", status: NO_KEY });
     return {
-      name, identity: self.identity, context, inbox: [], reported: [],
+      name, identity: self.identity, context, cards, inbox: [], reported: [],
       presence: { seats: [], count: 0, connected: false },
       agreement: new Agreement({
-        keys, context, self, keyring, transmit: (payload, to) => report({ type: "keys", payload, to }),
-        isStranger: (signer) => this.#acquaintances.isStranger(signer),
+        keys, context, self, keyring, transmit, isStranger: (signer) => this.#acquaintances.isStranger(signer),
       }),
-      chat: new SealedChat({ keys, context }, this.cipher, {
-        sealed: (id, payload) => report({ type: "sealed", id, payload }),
+      chat: new SealedChat({ keys, context }, this.cipher, cards, {
+        sealed: (id, copies) => report({ type: "sealed", id, copies }),
         opened: (message) => report({ type: "opened", message }), missed: () => report({ type: "missed" }),
       }),
     };
@@ -104,7 +108,7 @@ export class Vault {
     const room = this.#room, { now } = this.#options;
     if (!room) return;
     for (const { from, payload } of room.inbox.splice(0)) {
-      await room.agreement.receive(from, payload, now());
+      await (isCard(payload) ? room.cards : room.agreement).receive(from, payload, now());
       await this.#reportChanges(room); // no list may pass unreported, however briefly it lasts
     }
     await room.agreement.tick(now());

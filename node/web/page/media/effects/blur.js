@@ -1,7 +1,11 @@
 // @ts-check
-// Blurs a camera's background. Only composed frames reach the output track, so a failure freezes it and reveals nothing.
+// Blurs a camera's background, or replaces it with an image. Only composed frames reach the output track, so a failure
+// freezes it and reveals nothing.
 import { loadAsset } from "../../browser/assets.js";
+import { backgrounds } from "./backgrounds.js";
+import { drawCropped, newCanvas } from "./canvas.js";
 import { loadSegmenter } from "./segmenter.js";
+import { within } from "./timeout.js";
 
 /** @import { Capture, Filter } from "../capture.js" */
 /** @import { Segmenter } from "./segmenter.js" */
@@ -18,29 +22,15 @@ let idle = Promise.resolve();
 
 /** @returns {Promise<Filter>} */
 export async function load() {
+  backgrounds.start();
   try {
-    const segmenter = await (loading ??= within(LOAD_TIMEOUT, loadSegmenter()));
+    const segmenter = await (loading ??= within(LOAD_TIMEOUT, "loading the segmenter", loadSegmenter()));
     return (capture, failed) => blur(segmenter, capture, failed);
   } catch (err) {
     loading = undefined;
     throw err;
   }
 }
-
-/**
- * @template T
- * @param {number} ms
- * @param {Promise<T>} promise
- * @returns {Promise<T>}
- */
-function within(ms, promise) {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error("the segmenter does not respond")), ms);
-    promise.then(resolve, reject).finally(() => clearTimeout(timer));
-  });
-}
-
-const newCanvas = () => /** @type {CanvasRenderingContext2D} */ (document.createElement("canvas").getContext("2d"));
 
 /**
  * @param {CanvasRenderingContext2D} target
@@ -56,7 +46,9 @@ function cover(target, image, operation = "copy") {
 class Composer {
   output = newCanvas();
   #person = newCanvas();
-  #steps = WIDTHS.map(newCanvas);
+  #steps = WIDTHS.map(() => newCanvas());
+  /** @type {{image: HTMLCanvasElement, canvas: HTMLCanvasElement} | undefined} at the size of the output */
+  #fitted;
 
   /**
    * @param {Segmenter} segmenter
@@ -68,11 +60,26 @@ class Composer {
     if (this.output.canvas.width !== width || this.output.canvas.height !== height) {
       for (const { canvas } of [this.output, this.#person]) Object.assign(canvas, { width, height });
       this.#steps.forEach(({ canvas }, i) => Object.assign(canvas, { width: WIDTHS[i], height: Math.ceil(WIDTHS[i] * height / width) }));
+      this.#fitted = undefined;
     }
-    const background = this.#steps.reduce((image, step) => cover(step, image), cover(this.#person, video));
-    cover(this.#person, await segmenter(this.#steps[0].canvas), "destination-in");
-    cover(this.output, background);
+    const [first, ...others] = this.#steps, small = cover(first, cover(this.#person, video));
+    cover(this.#person, await segmenter(small), "destination-in");
+    const { image } = backgrounds.state;
+    cover(this.output, image ? this.#fit(image) : others.reduce((scaled, step) => cover(step, scaled), small));
     cover(this.output, this.#person.canvas, "source-over");
+  }
+
+  /**
+   * Scales an image once, instead of for every frame.
+   * @param {HTMLCanvasElement} image
+   */
+  #fit(image) {
+    if (this.#fitted?.image !== image) {
+      const { width, height } = this.output.canvas, target = newCanvas({ width, height });
+      drawCropped(target, image);
+      this.#fitted = { image, canvas: target.canvas };
+    }
+    return this.#fitted.canvas;
   }
 }
 
@@ -104,7 +111,7 @@ function blur(segmenter, capture, failed) {
   let released = false;
   const draw = () => {
     const start = performance.now();
-    idle = idle.then(() => within(STALL_TIMEOUT, composer.draw(segmenter, video))).then(() => {
+    idle = idle.then(() => within(STALL_TIMEOUT, "a frame", composer.draw(segmenter, video))).then(() => {
       const took = performance.now() - start; // a slow computer lowers the frame rate, and keeps time for the meeting
       clock?.postMessage(Math.max(FRAME_INTERVAL - took, took / 2));
     }, (err) => {

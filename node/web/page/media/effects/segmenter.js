@@ -5,6 +5,8 @@
 const LIBRARIES = "/assets/libraries/";
 /** The model's input and output, in pixels. */
 const WIDTH = 256, HEIGHT = 144;
+/** The mask is clear below the first confidence, so that no trace of the room shows, and opaque above the second. */
+const CLEAR = 0.25, OPAQUE = 0.75;
 
 /**
  * Returns a mask that is opaque on the person.
@@ -28,7 +30,7 @@ export async function loadSegmenter() {
     const input = new runtime.Tensor(colours, [1, HEIGHT, WIDTH, 3]);
     const [output] = await model.run(input).finally(() => input.delete());
     const person = output.toTypedArray();
-    for (let i = 0; i < person.length; i++) pixels[4 * i + 3] = 255 * person[i];
+    for (let i = 0; i < person.length; i++) pixels[4 * i + 3] = 255 * (person[i] - CLEAR) / (OPAQUE - CLEAR);
     output.delete();
     pen.putImageData(frame, 0, 0);
     return canvas;

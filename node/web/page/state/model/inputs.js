@@ -24,6 +24,8 @@
  *   | {type: "choose", kind: DeviceKind, device: string}
  *   | {type: "filter", input: InputName, on: boolean}
  *   | {type: "filterFailed", input: InputName, capture: number}
+ *   | {type: "companion", on: boolean}
+ *   | {type: "unprocessed", on: boolean}
  *   | {type: "dismiss"}
  *   | {type: "devices", devices: Device[]}
  *   | {type: "speakerFailed", device: string}
@@ -105,6 +107,14 @@ export function applyToInputs(state, event, effects) {
       state.chosen[event.kind] = event.device;
       if (event.kind !== "speaker") state.inputs[event.kind].stale = true;
       break;
+    case "companion":
+      if (event.on !== state.companion) Object.assign(state.inputs.microphone, { wanted: false, problem: "" });
+      state.companion = event.on;
+      break;
+    case "unprocessed":
+      state.unprocessed = event.on;
+      state.inputs.microphone.stale = true;
+      break;
     case "dismiss":
       for (const name of INPUTS) state.inputs[name].problem = "";
       break;
@@ -127,11 +137,13 @@ export function applyToInputs(state, event, effects) {
  */
 function applyToInput(state, event, effects) {
   const { inputs, chosen, now, view } = state;
-  const name = event.input, input = inputs[name];
+  const name = event.input, input = inputs[name], barred = name === "microphone" && state.companion;
   // Screen readers do not report a button's new label. An input is only announced as on once it is open.
   const announce = () => view === "call" && effects.push({ type: "notice", key: name + (input.wanted ? "On" : "Off") });
   switch (event.type) {
     case "want":
+      if (barred && event.on) effects.push({ type: "notice", key: "companionMicrophone" });
+      if (barred) break;
       Object.assign(input, { wanted: event.on, wantedAt: now, mayPrompt: true, problem: "", losses: [] });
       if (!event.on || input.capture) announce();
       break;
@@ -182,7 +194,7 @@ function applyToInput(state, event, effects) {
       break;
     case "moderated":
       if (event.muted) turnOff(input, MUTED_BY_HOST[name]);
-      else if (!input.wanted) input.problem = ASKED_BY_HOST[name];
+      else if (!input.wanted) input.problem = barred ? "companionAskedToUnmute" : ASKED_BY_HOST[name];
       break;
     case "unpublished":
       input.stale = true;
@@ -228,14 +240,18 @@ export function reconcileInputs(state, effects) {
     if (!input.allowed) turnOff(input, `${name}Forbidden`);
     const needed = input.wanted && (inCall || (state.view === "preview" && input.mayPrompt)) && !(name === "camera" && state.suspended);
     // A muted microphone stays open, so that unmuting loses no syllable. A camera is closed, so that its light goes off.
-    const kept = needed || (name === "microphone" && inCall && input.allowed);
+    const kept = needed || (name === "microphone" && inCall && input.allowed && !state.companion);
     if (input.capture && (mustReplace(state, name) || !kept)) {
       effects.push({ type: "close", capture: input.capture });
       Object.assign(input, { capture: 0, device: "" });
     }
     if (needed && !input.capture && !input.opening && !state.suspended) {
       Object.assign(input, { opening: ++state.captures, stale: false });
-      effects.push({ type: "open", input: name, capture: input.opening, device: name === "screen" ? "" : state.chosen[name], filtered: input.filtered });
+      const unprocessed = name === "microphone" && state.unprocessed;
+      effects.push({
+        type: "open", input: name, capture: input.opening, device: name === "screen" ? "" : state.chosen[name],
+        filtered: input.filtered && !unprocessed, unprocessed,
+      });
     }
   }
 }

@@ -14,6 +14,8 @@ import { applyToInputs, closedInput, INPUTS, reconcileInputs, turnOff } from "./
  * @property {number} now the time of the last event in ms, which also advances while the computer sleeps
  * @property {"closed" | "preview" | "call"} view
  * @property {boolean} suspended the page is in the background on a phone, where it cannot open devices
+ * @property {boolean} companion another device in the room has the audio, so the microphone stays closed
+ * @property {boolean} unprocessed the microphone is captured without the browser's processing and the noise filter
  * @property {Device[]} devices the system's default of each kind comes first
  * @property {Record<DeviceKind, string>} chosen device IDs, or "" for the default
  * @property {Record<InputName, import("./inputs.js").Input>} inputs
@@ -22,7 +24,7 @@ import { applyToInputs, closedInput, INPUTS, reconcileInputs, turnOff } from "./
  *
  * @typedef {import("./inputs.js").InputEvent | import("./connection.js").ConnectionEvent | {type: "tick"}} Event
  *
- * @typedef {{type: "open", input: InputName, capture: number, device: string, filtered: boolean}
+ * @typedef {{type: "open", input: InputName, capture: number, device: string, filtered: boolean, unprocessed: boolean}
  *   | {type: "close", capture: number}
  *   | {type: "notice", key: string, label?: string}
  *   | {type: "connect", resume: boolean}
@@ -40,7 +42,10 @@ export const ABSENCE_TIMEOUT = 60_000;
  */
 export function initialState(wanted, chosen) {
   const inputs = { microphone: closedInput(wanted.microphone), camera: closedInput(wanted.camera), screen: closedInput(false) };
-  return { now: 0, view: "closed", suspended: false, devices: [], chosen, inputs, captures: 0, connection: idleConnection() };
+  return {
+    now: 0, view: "closed", suspended: false, companion: false, unprocessed: false, devices: [], chosen, inputs,
+    captures: 0, connection: idleConnection(),
+  };
 }
 
 /**

@@ -4,7 +4,7 @@ import { t } from "../../i18n.js";
 import { dismissProblems, levelOf, problemsOf, saveBandwidth, silenceOf, unheardOf } from "../../state/problems.js";
 import { windowChanged } from "../../state/room.js";
 import { h } from "../elements.js";
-import { draw, focus } from "../render.js";
+import { focus } from "../render.js";
 import { iconButton } from "../widgets.js";
 import { keysCard } from "./encryption.js";
 
@@ -55,7 +55,8 @@ export function cardsView(call, parts) {
   const connect = (cards, signal) => {
     const sizes = new ResizeObserver(() => {
       call.update(windowChanged, { cardsHeight: cards.offsetHeight });
-      draw(); // in this frame, or else the chat's field would jump
+      // In this frame, or else the chat's field would jump. A whole draw could resize the cards again.
+      document.getElementById("meeting")?.style.setProperty("--cards", `${cards.offsetHeight}px`);
     });
     sizes.observe(cards);
     signal.addEventListener("abort", () => sizes.disconnect());

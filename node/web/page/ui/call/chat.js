@@ -1,12 +1,15 @@
 // @ts-check
 // The chat panel and its button.
-import { maySendData } from "../../client/participant.js";
+import { cleanName } from "../../client/attachment.js";
 import { clock, t } from "../../i18n.js";
-import { editDraft, excessOf, sendDraft } from "../../state/chat.js";
+import { chatAsText, describePrivacy } from "../../state/chattext.js";
+import { recipientProblem, writeTo } from "../../state/composer.js";
+import { saveFile } from "../download.js";
 import { h, memo } from "../elements.js";
-import { focus } from "../render.js";
 import { parts } from "../weblinks.js";
-import { hint, iconButton } from "../widgets.js";
+import { hint, icon, iconButton } from "../widgets.js";
+import { fileView } from "./chatfile.js";
+import { composer, dropProps } from "./composer.js";
 import { logProps, panelToggle, sidePanel } from "./panel.js";
 
 /** @import { Call } from "../../call.js" */
@@ -24,35 +27,60 @@ export function chatToggle(call) {
  * @param {import("./screen.js").CallParts} parts
  */
 export function chatPanel(call, { chat: above }) {
-  const { chat: { messages }, room: { self }, panel } = call.state, open = panel === "chat";
+  const { chat: { messages, transfers }, room: { self }, panel, meeting } = call.state, open = panel === "chat";
   const moderates = Boolean(self.role && call.extension.deleteMessage);
-  return sidePanel(call, { id: "chat", closeLabel: t("closeChat") },
+  // These change the composer's height, after which the log must scroll to its end again.
+  const below = [call.state.chat.attachment, call.state.preferences.chatRecipient, recipientProblem(call.state)];
+  const tools = messages.length > 0 && iconButton("download", t("saveChat"), {
+    id: "chat-save", title: t("saveChat"), onclick: () => saveChat(meeting.title, messages),
+  });
+  return sidePanel(call, { id: "chat", closeLabel: t("closeChat"), tools, props: dropProps(call) },
     above,
     hint(t("chatEmpty"), { id: "chat-empty", hidden: messages.length > 0 }),
     // state/chat.js announces each message, together with its sender.
-    memo("messages", [messages, open, moderates], () => h("div", {
+    memo("messages", [messages, transfers, open, moderates, ...below], () => h("div", {
       id: "messages", "aria-live": "off", "aria-labelledby": "chat-title", "data-focus-fallback": "messages",
       ...logProps(open, messages.findLast(({ mine }) => mine)?.key),
-    }, messages.map((message) =>
-      memo(message.key, [message, moderates], () => messageView(message, moderates ? call : undefined))))),
+    }, messages.map((message) => memo(message.key, [message, transfers.get(message.key), moderates],
+      () => messageView(call, message, moderates))))),
     composer(call));
 }
 
 /**
- * @param {Message} message
- * @param {Call} [call] if the user may delete messages
+ * @param {string} name of the meeting or the group
+ * @param {Message[]} messages
  */
-export function messageView({ id, from, name, marks, text, timestamp, edited, mine, delivery }, call) {
-  const date = new Date(timestamp), deletable = call && from !== "";
-  const remove = () => call?.attempt(() => call.extension.deleteMessage?.({ id, identity: from }));
-  return h("div", { class: [mine && "mine", !from && "announcement"], "data-delivery": delivery || null },
-    h("p", { class: "from" },
-      h("bdi", {}, mine ? t("you", { name }) : name), " ", h("span", { class: "mark" }, marks), " ",
-      h("time", { datetime: date.toISOString() }, clock(date)), edited && ` (${t("edited")})`,
-      deletable && iconButton("trash", t("deleteMessageOf", { name }), { title: t("deleteMessage"), onclick: remove }),
-      delivery && delivery !== "sent"
-        && h("span", { class: "delivery" }, t(delivery === "pending" ? "chatPending" : "chatForbidden"))),
-    h("p", { class: "body", dir: "auto" }, textWithLinks(text)));
+export function saveChat(name, messages) {
+  const title = `${t("chatTitle")} – ${name}`;
+  saveFile({ name: `${title}.txt`, content: new Blob([chatAsText(title, messages)], { type: "text/plain" }) });
+}
+
+/**
+ * @param {Call} call
+ * @param {Message} message
+ * @param {boolean} [moderates] the user may delete messages to everyone
+ */
+export function messageView(call, message, moderates) {
+  const { key, id, from, name, marks, text, timestamp, edited, mine, delivery, privacy, file } = message;
+  const date = new Date(timestamp), deletable = moderates && from !== "" && !privacy && delivery !== "uploading";
+  const remove = () => call.attempt(() => call.extension.deleteMessage?.({ id, identity: from }, file?.id));
+  const source = call.state.chat.transfers.get(key)?.source, fileName = source ? cleanName(source.name) : file?.name;
+  const state = { pending: "chatPending", failed: privacy ? "privateNotSent" : "chatForbidden" };
+  return h("div", {
+    class: [mine && "mine", !from && "announcement", privacy && "private"], "data-delivery": delivery || null,
+  },
+  h("p", { class: "from" },
+    h("bdi", {}, mine ? t("you", { name }) : name), " ", h("span", { class: "mark" }, marks), " ",
+    h("time", { datetime: date.toISOString() }, clock(date)), edited && ` (${t("edited")})`,
+    deletable && iconButton("trash", t("deleteMessageOf", { name }), { title: t("deleteMessage"), onclick: remove }),
+    (delivery === "pending" || delivery === "failed") && h("span", { class: "delivery" }, t(state[delivery]))),
+  privacy && h("p", { class: "privacy" }, icon("eye-off"), describePrivacy(message)),
+  text !== fileName && h("p", { class: "body", dir: "auto" }, textWithLinks(text)),
+  fileView(call, message),
+  privacy && !mine && from && h("button", {
+    type: "button", class: "reply", "aria-label": t("actionOn", { action: t("replyPrivately"), name }),
+    onclick: () => call.update(writeTo, { identity: from, name }),
+  }, t("replyPrivately")));
 }
 
 /**
@@ -63,29 +91,3 @@ export const textWithLinks = (text) => parts(text).map(({ text: words, href }) =
   ? h("a", { href, target: "_blank", rel: "noopener noreferrer" }, words,
     h("span", { class: "quiet" }, ` ${t("newTab")}`))
   : words));
-
-/**
- * The field stays in place while the user may not write, with their draft and the focus.
- * @param {Call} call
- */
-function composer(call) {
-  const { chat: { draft }, room: { self } } = call.state, allowed = maySendData(self), n = excessOf(draft.trim());
-  /** @param {Event} event */
-  const submit = (event) => {
-    event.preventDefault();
-    call.update(sendDraft, crypto.getRandomValues(new Uint32Array(3)).join("-"));
-    focus("text");
-  };
-  return [
-    hint(t("chatClosed"), { id: "chat-closed", hidden: allowed }),
-    hint(n ? t("chatTooLong", { n }) : "", { id: "chat-too-long", role: "alert" }),
-    h("form", { id: "say", onsubmit: submit },
-      h("label", { for: "text", class: "quiet" }, t("message")),
-      h("textarea", {
-        id: "text", rows: 2, dir: "auto", placeholder: t("message"), value: draft, readonly: !allowed,
-        "aria-invalid": n > 0 || null, oninput: ({ target }) => call.update(editDraft, target.value),
-        onkeydown: (event) => event.key === "Enter" && !event.shiftKey && !event.isComposing && submit(event),
-      }),
-      h("button", { id: "send", type: "submit", class: "primary", "aria-disabled": !allowed }, t("send"))),
-  ];
-}

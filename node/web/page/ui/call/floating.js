@@ -74,7 +74,8 @@ function floatingView(call) {
   const sentences = (...ids) =>
     indicatorsOf(state).filter(({ id }) => ids.includes(id)).map(({ sentence }) => sentence);
   const status = [
-    ...cards.map(({ text }) => text), ...sentences("hands"), ...state.notices.queue.map(({ text }) => text),
+    ...cards.map(({ text }) => text), ...sentences("speaker-muted", "hands"),
+    ...state.notices.queue.map(({ text }) => text),
   ];
   const leave = () => {
     call.requestLeave();

@@ -13,6 +13,7 @@ import { fold } from "../popovers.js";
 import { focus } from "../render.js";
 import { heading, icon, iconButton, toolButton } from "../widgets.js";
 import { keepsPlace } from "./cards.js";
+import { audioIndicators } from "./companion.js";
 import { encryptionIndicator } from "./encryption.js";
 import { menu, titleBar } from "./menus.js";
 import { qualityBars } from "./tile.js";
@@ -28,6 +29,7 @@ import { qualityBars } from "./tile.js";
  * @property {string} sentence "" hides the indicator
  * @property {string} [label] shown if there is room
  * @property {string} [count] always shown
+ * @property {(call: Call) => import("../elements.js").Child} [controls] follow the sentence
  */
 
 /** The names in the sentence about raised hands, and in the one about who speaks. */
@@ -51,7 +53,7 @@ export function header(call) {
       pager(call),
       toolButton("invite", t("copy"),
         { id: "copy", hidden: !state.meeting.invitation, onclick: () => call.copyInvitation() })),
-    explanations(indicators.filter(({ sentence }) => sentence)),
+    explanations(call, indicators.filter(({ sentence }) => sentence)),
   ];
 }
 
@@ -86,6 +88,7 @@ export function indicatorsOf(state) {
     encryptionIndicator(state),
     { id: "recording", symbol: "recorder", sentence: recording, label: t(meeting.streamed ? "live" : "recordingTab") },
     { id: "transcribing", symbol: "subtitles", sentence: transcribing, label: t("transcribingShort") },
+    ...audioIndicators(state),
     { id: "camera-on", symbol: "cam", sentence: camera, label: t("cameraStillOnShort") },
     { id: "speech-trouble", symbol: "warning", sentence: trouble },
     { id: "webinar-line", symbol: "people", ...describeWebinar(room) },
@@ -121,12 +124,26 @@ const indicator = ({ id, symbol, sentence, label = "", count = "" }) =>
     sync: keepsPlace(sentence !== ""),
   }, sentence && [icon(symbol), h("span", { class: "quiet" }, sentence)]);
 
-/** @param {Indicator[]} shown */
-const explanations = (shown) =>
+/**
+ * A button of the list removes its indicator, to which the focus therefore cannot return.
+ * @param {HTMLElement} list
+ */
+const closeOnClick = (list) => list.addEventListener("click", ({ target }) => {
+  if (!(target instanceof Element && target.closest("button") && list.parentElement)) return;
+  fold(list.parentElement);
+  focus("meeting-name");
+}, { capture: true });
+
+/**
+ * @param {Call} call
+ * @param {Indicator[]} shown
+ */
+const explanations = (call, shown) =>
   menu("status", t("statusTitle"), { "data-focus-fallback": "meeting-name", sync: shown.length ? undefined : fold },
     titleBar("status", t("statusTitle")),
-    h("ul", { id: "status-list", role: "list" },
-      shown.map(({ id, symbol, sentence }) => h("li", { key: id }, icon(symbol), h("span", {}, sentence)))));
+    h("ul", { id: "status-list", role: "list", connect: closeOnClick },
+      shown.map(({ id, symbol, sentence, controls }) =>
+        h("li", { key: id }, icon(symbol), h("div", {}, h("span", {}, sentence), controls?.(call))))));
 
 /** @param {Call} call */
 function pager(call) {

@@ -2,11 +2,17 @@
 // The call's popover menus, and its dialog of settings.
 import { platform } from "../../browser/platform.js";
 import { t } from "../../i18n.js";
+import { backgrounds } from "../../media/effects/backgrounds.js";
 import { prefer } from "../../state/preferences.js";
-import { deviceSelect, filterCheckbox, speakerTest, video } from "../devices.js";
+import { isCompanion } from "../../state/silence.js";
+import { muteSpeaker } from "../../state/speakermute.js";
+import { backgroundChooser } from "../backgrounds.js";
+import { denoiseCheckbox, deviceSelect, speakerTest, video } from "../devices.js";
 import { h, memo } from "../elements.js";
 import { fold, returnFocus } from "../popovers.js";
+import { unprocessedCheckbox } from "../processing.js";
 import { box, checkbox, hint, iconButton } from "../widgets.js";
+import { useAudioButton } from "./companion.js";
 
 /** @import { Call } from "../../call.js" */
 /** @import { Child, Props } from "../elements.js" */
@@ -65,17 +71,30 @@ export function deviceMenus(call) {
   const { controller, state: { devices, cameraMenuOpen } } = call, { wanted, filtered } = devices.inputs.camera;
   const preview = cameraMenuOpen ? devices.tracks.camera : null;
   return [
-    memo("microphone-menu", [devices], () => deviceMenu(call, "microphone",
-      deviceSelect("microphone-now", "microphone", devices, controller),
-      filterCheckbox("denoise", "microphone", devices, controller),
-      deviceSelect("speaker-now", "speaker", devices, controller),
-      speakerTest("devices-chime", controller))),
-    memo("camera-menu", [devices, preview], () => deviceMenu(call, "camera",
+    memo("microphone-menu", [devices, call.state.preferences, isCompanion(call.state)], () =>
+      deviceMenu(call, "microphone", audioOptions(call))),
+    memo("camera-menu", [devices, preview, backgrounds.state], () => deviceMenu(call, "camera",
       box("look",
         video(preview, { id: "camera-preview", "aria-label": t("previewPicture"), hidden: !preview }),
         h("p", { id: "camera-preview-off" }, !preview && (!wanted ? t("previewOff") : filtered && t("blurLoading")))),
-      filterCheckbox("blur", "camera", devices, controller),
-      deviceSelect("camera-now", "camera", devices, controller))),
+      deviceSelect("camera-now", "camera", devices, controller),
+      backgroundChooser("background-", devices, controller))),
+  ];
+}
+
+/** @param {Call} call */
+function audioOptions(call) {
+  const { controller, state } = call, { devices, preferences: { speakerMuted } } = state;
+  if (isCompanion(state)) return [hint(t("companionStatus")), useAudioButton(call, "companion-stop-menu")];
+  return [
+    deviceSelect("microphone-now", "microphone", devices, controller),
+    !devices.unprocessed && denoiseCheckbox("denoise", devices, controller),
+    deviceSelect("speaker-now", "speaker", devices, controller),
+    checkbox(t("muteSpeaker"), {
+      id: "speaker-mute", checked: speakerMuted, onchange: ({ target }) => call.update(muteSpeaker, target.checked),
+    }),
+    !speakerMuted && speakerTest("devices-chime", controller),
+    unprocessedCheckbox("unprocessed", devices, controller),
   ];
 }
 
@@ -87,7 +106,7 @@ export function deviceMenus(call) {
 function deviceMenu(call, input, ...content) {
   const id = `${input}-menu`, title = t(`${input}Options`);
   return menu(id, title, {
-    class: "menu device-menu", tabindex: -1,
+    class: "menu device-menu", tabindex: -1, "data-focus-fallback": id,
     onbeforetoggle(event) {
       returnFocus(event);
       // Firefox 125 has no anchor positioning.

@@ -14,16 +14,17 @@ const FOLLOW_DISTANCE = 40;
 
 /**
  * @param {CallStore} call
- * @param {{id: string, closeLabel?: string}} panel its title is the text whose key is its ID
+ * @param {{id: string, closeLabel?: string, tools?: Child, props?: Props}} panel its title is the text whose key is its
+ *   ID, and its tools precede the button that closes it
  * @param {Child[]} content
  */
-export const sidePanel = (call, { id, closeLabel = t("close") }, ...content) =>
+export const sidePanel = (call, { id, closeLabel = t("close"), tools, props }, ...content) =>
   h("aside", {
     id, "aria-labelledby": `${id}-title`, hidden: call.state.panel !== id,
-    onkeydown: ({ key }) => key === "Escape" && call.update(closePanel),
+    onkeydown: ({ key }) => key === "Escape" && call.update(closePanel), ...props,
   },
   h("header", {},
-    heading("h2", panelTitle(id), { id: `${id}-title` }),
+    heading("h2", panelTitle(id), { id: `${id}-title` }), tools,
     iconButton("close", closeLabel, { id: `${id}-close`, onclick: () => call.update(closePanel) })),
   content);
 

@@ -2,6 +2,8 @@
 // The participant list and its button.
 import { microphoneOff } from "../../client/participant.js";
 import { number, t } from "../../i18n.js";
+import { mayWriteTo, writeTo } from "../../state/composer.js";
+import { seatingMarks } from "../../state/companion.js";
 import { isPinned } from "../../state/layout/pins.js";
 import { captionOf, marksOf } from "../../state/names.js";
 import { listOf, setQuery, toggleActions } from "../../state/people.js";
@@ -12,6 +14,7 @@ import { avatar } from "../avatar.js";
 import { h, memo } from "../elements.js";
 import { focus } from "../render.js";
 import { box, hint, icon, iconButton } from "../widgets.js";
+import { roomDeviceSelect } from "./companion.js";
 import { keyMarkOf, keysSection } from "./encryption.js";
 import { panelToggle, sidePanel } from "./panel.js";
 
@@ -45,6 +48,7 @@ export function peoplePanel(call, parts) {
     h("div", { class: "scroll", "data-focus-fallback": "people-search" },
       h("div", { id: "people-extra" }, parts.people),
       panel === "people" && keysSection(call),
+      panel === "people" && roomDeviceSelect(call, "room-device"),
       h("input", {
         id: "people-search", role: "searchbox", autocomplete: "off", spellcheck: "false", maxlength: QUERY_LIMIT,
         "aria-label": t("searchPeople"), placeholder: t("searchPeople"), value: query,
@@ -61,15 +65,16 @@ export function peoplePanel(call, parts) {
 function list(call, name) {
   const { people: { found }, room: { self } } = call.state, split = self.webinar === "presenter";
   const members = found.filter((participant) => (split ? listOf(participant) : "stage") === name);
-  const id = `people-${name}`;
+  const id = `people-${name}`, seating = seatingMarks(call.state.room);
   return [
     split && h("h3", { id: `${id}-title` }, t(`list_${name}`, { n: number(members.length, 0) })),
     h("ul", { id, role: "list", hidden: !members.length, "aria-labelledby": split ? `${id}-title` : "people-title" },
       members.map((participant) => {
         const actions = actionsFor(call, participant), expanded = call.state.people.expanded === participant.identity;
         const key = keyMarkOf(call.state, participant.identity);
-        const inputs = [participant, expanded, key, ...actions.map(({ label }) => label)];
-        return memo(participant.identity, inputs, () => row(call, participant, actions, expanded));
+        const seat = seating.get(participant.identity) ?? "";
+        const inputs = [participant, expanded, key, seat, ...actions.map(({ label }) => label)];
+        return memo(participant.identity, inputs, () => row(call, participant, actions, expanded, seat));
       })),
   ];
 }
@@ -82,7 +87,12 @@ function list(call, name) {
 function actionsFor(call, participant) {
   const { identity } = participant, pinned = isPinned(call.state.stage.pins, identity);
   const pin = { label: t(pinned ? "unpinShort" : "pinShort"), run: () => call.update(togglePin, identity) };
-  return [...call.state.stage.allTiles.has(identity) ? [pin] : [], ...call.feature?.actions?.(participant) ?? []];
+  const write = { label: t("writePrivately"), run: () => call.update(writeTo, participant) };
+  return [
+    ...call.state.stage.allTiles.has(identity) ? [pin] : [],
+    ...mayWriteTo(call.state.room.self, participant) ? [write] : [],
+    ...call.feature?.actions?.(participant) ?? [],
+  ];
 }
 
 /**
@@ -90,8 +100,9 @@ function actionsFor(call, participant) {
  * @param {Participant} participant
  * @param {Action[]} actions
  * @param {boolean} expanded
+ * @param {string} seat with whom they sit in a meeting room, or ""
  */
-function row(call, participant, actions, expanded) {
+function row(call, participant, actions, expanded, seat) {
   const { identity, sid, name, shortName, hand, speaking } = participant, toggleID = `actions-${sid}`;
   const muted = microphoneOff(participant) && !onlyListens(participant);
   const mine = identity === call.state.room.self.identity;
@@ -99,7 +110,7 @@ function row(call, participant, actions, expanded) {
   const marks = [
     marksOf(participant), hasRoomMicrophone(participant) && t("markRoomMicrophone"), key && key !== "hasKey" && t(key),
   ].filter(Boolean);
-  const facts = [hand && t("handRaised"), muted && t("micOff"), key === "hasKey" && t(key)]
+  const facts = [hand && t("handRaised"), muted && !participant.companion && t("micOff"), key === "hasKey" && t(key)]
     .filter(Boolean).map((fact) => `, ${fact}`);
   const others = actions.filter(({ direct }) => !direct);
   /** @param {Action} action */
@@ -117,10 +128,11 @@ function row(call, participant, actions, expanded) {
     avatar("span", "avatar", shortName),
     h("p", {},
       h("span", { class: "who" }, captionOf(shortName, { mine })), " ",
-      h("span", { class: "mark" }, marks.join(" · ")), h("span", { class: "quiet" }, facts.join(""))),
+      h("span", { class: "mark" }, marks.join(" · ")), seat && [" ", h("span", { class: "sits-with" }, seat)],
+      h("span", { class: "quiet" }, facts.join(""))),
     key && h("span", { class: ["keyed", !keyed && "missing"], title: t(key) }, icon(keyed ? "padlock" : "warning")),
     h("span", { class: "raised", hidden: !hand }, icon("hand")),
-    h("span", { class: "silent", hidden: !muted }, icon("mic-off")),
+    h("span", { class: "silent", hidden: !muted }, icon(participant.companion ? "table" : "mic-off")),
     h("span", { class: "direct" }, actions.filter(({ direct }) => direct).map(button)),
     iconButton("more", t("actionsFor", { name }), {
       id: toggleID, hidden: !others.length, "aria-expanded": expanded && others.length > 0,

@@ -84,6 +84,7 @@ function tileElement(call, look) {
   const { key, screen, mine, big, pinned, participant, track, shape, quality, paused, raised, turn, reactions } = look;
   const muted = !screen && microphoneOff(participant), speaking = !screen && participant.speaking;
   const name = captionOf(participant.shortName, look), pin = () => call.update(togglePin, key);
+  const marks = [marksOf(participant), participant.companion && t("markCompanion")];
   const facts = [
     muted && t("micOff"), speaking && t("speaking"), quality === "poor" && t("weak"), quality === "fair" && t("fair"),
     raised && t(turn ? "handUp" : "handRaised", { n: turn }), pinned && t("pinned"),
@@ -112,7 +113,7 @@ function tileElement(call, look) {
   h("p", { class: "caption" },
     icon("mic-off", { class: "mic" }), " ",
     h("span", { class: "who", dir: "auto" }, name), " ",
-    h("span", { class: "mark" }, marksOf(participant)), " ",
+    h("span", { class: "mark" }, marks.filter(Boolean).join(" · ")), " ",
     h("span", { class: "where" }, placeOf(participant)), " ",
     qualityBars(quality),
     h("span", { class: "quiet state" }, facts)),

@@ -9,10 +9,12 @@ import { saveBandwidth } from "../../state/problems.js";
 import { REACTIONS } from "../../state/reactions.js";
 import { toggleInput } from "../../state/room.js";
 import { toggleSelfView } from "../../state/selfview.js";
+import { isCompanion } from "../../state/silence.js";
 import { toggleView } from "../../state/stage.js";
 import { h, memo } from "../elements.js";
 import { toolButton } from "../widgets.js";
 import { chatToggle } from "./chat.js";
+import { companionToggle } from "./companion.js";
 import { codeToggle } from "./encryption.js";
 import { canFloat } from "./floating.js";
 import { buttonMenu, openSettings } from "./menus.js";
@@ -123,8 +125,9 @@ function moreButtons(call, parts) {
       id: "self-view", hidden: onlyListens(call.state.room.self), onclick: () => call.update(toggleSelfView),
     }),
     toolButton("network", t(lowBandwidth ? "lowBandwidthStop" : "lowBandwidthStart"), {
-      id: "low-bandwidth", onclick: () => call.update(saveBandwidth, !lowBandwidth),
+      id: "low-bandwidth", hidden: isCompanion(call.state), onclick: () => call.update(saveBandwidth, !lowBandwidth),
     }),
+    companionToggle(call),
     toolButton("floating", t("floating"), {
       id: "floating", hidden: !canFloat(), onclick: () => call.attempt(() => call.floating.toggle()),
     }),
@@ -144,10 +147,13 @@ function moreButtons(call, parts) {
  */
 export function describeInput(call, input) {
   const { wanted } = call.state.devices.inputs[input], [symbol, key] = INPUT_BUTTONS[input][wanted ? "on" : "off"];
+  const barred = input === "microphone" && isCompanion(call.state);
   const props = {
     id: input, class: [input === "screen" ? wanted && "live" : !wanted && "off"],
-    "aria-disabled": !mayPublish(call.state.room.self, SOURCES[input]), onclick: () => call.update(toggleInput, input),
+    "aria-disabled": barred || !mayPublish(call.state.room.self, SOURCES[input]),
+    onclick: () => call.update(toggleInput, input),
   };
+  if (barred) return { symbol, label: t("companionButton"), props: { ...props, title: t("companionMicrophone") } };
   return { symbol, label: t(key), props };
 }
 

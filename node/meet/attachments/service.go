@@ -1,0 +1,116 @@
+// Package attachments stores the files of a meeting's chat while the meeting runs. The page encrypts each file, and
+// sends its ID and its key in a chat message, so nodes hold only ciphertext and only the message's readers can ask.
+//
+// There is no index, so nothing needs a quorum or reaches a snapshot. A node keeps its copies on its disk (disk.go),
+// within quotas (quota.go), and finds the others by asking all nodes (survey.go). Each chunk of an upload goes to two
+// nodes (upload.go). A node that serves a download keeps what it fetches, so that a file crosses a link once for all of
+// that node's readers (download.go). Transfers between nodes are paced (peers.go). Each node replaces lost copies
+// (repair.go), and decides alone when to delete its own (expiry.go).
+//
+// A node outside a meeting's regions relays ciphertext for its callers, but stores none.
+package attachments
+
+import (
+	"context"
+	"net/http"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"maille/mesh/filesystem"
+	"maille/node/meet/webapi"
+	"maille/relay/leaky"
+)
+
+const (
+	// dirName is in the data directory.
+	dirName = "attachments"
+	// requestTimeout is below the 15 s for which the page waits.
+	requestTimeout = 12 * time.Second
+)
+
+var (
+	errOff = webapi.Fail(http.StatusConflict, "attachments_off",
+		"files are turned off; an operator can set meetings.chat_file_mb")
+	errTooLarge = webapi.Fail(http.StatusRequestEntityTooLarge, "attachment_too_large",
+		"the file is larger than meetings.chat_file_mb allows")
+	errFull = webapi.Fail(http.StatusConflict, "attachments_full",
+		"there is no space for this file; delete an earlier one, or notify your administrator")
+	errGone = webapi.Fail(http.StatusGone, "attachment_gone", "this file was deleted or lost; it must be sent again")
+)
+
+// Service is safe for concurrent use.
+type Service struct {
+	api          *webapi.Router
+	disk         *disk
+	peers        *peers
+	surveys      surveys
+	turns        turns
+	downloads    leaky.Limiter // in bytes
+	metrics      *Metrics
+	diskWarnings leaky.Limiter
+	lapsed       map[string]bool // the attachments whose meeting the last Sweep found over
+}
+
+// New deletes what an earlier process has left, and registers the calls between nodes.
+func New(rt *webapi.Router) *Service {
+	d := &rt.Deps
+	s := &Service{api: rt, disk: newDisk(filepath.Join(d.Config.DataDir, dirName), filesystem.Free)}
+	s.downloads.Rate, s.downloads.Burst = downloadRateOf(d.Config.BandwidthMbit), webapi.ChunkLimit
+	s.diskWarnings = leaky.Every(time.Minute)
+	s.metrics = NewMetrics(s.disk.usedBytes.Load)
+	s.peers = &peers{cluster: d.Cluster, region: d.Config.Region, metrics: s.metrics}
+	s.Erase()
+	s.servePeers()
+	d.Metrics(s.metrics)
+	return s
+}
+
+// Serve registers the routes.
+func (s *Service) Serve() {
+	s.api.Meeting("POST /attachments", s.route(s.create))
+	s.api.Meeting("POST "+webapi.ChunkPath, s.route(s.upload))
+	s.api.Meeting("GET "+webapi.ChunkPath, s.route(s.download))
+	s.api.Meeting("DELETE "+webapi.ChunkPath, s.route(s.remove))
+}
+
+// Erase deletes all of this node's copies.
+func (s *Service) Erase() { s.logFailure(s.disk.erase()) }
+
+func (s *Service) logFailure(err error) {
+	if err != nil {
+		s.metrics.count(eventDiskError)
+		s.api.Deps.Log.Warn("cannot delete the chat's files from data_dir", "err", err)
+	}
+}
+
+// fileLimit is the operator's limit in bytes, or 0 if attachments are off.
+func (s *Service) fileLimit() int64 { return s.api.Deps.Config.Current().ChatFileBytes() }
+
+func (s *Service) route(h webapi.Handler) webapi.Handler {
+	return func(c *webapi.Call) (any, error) {
+		if s.fileLimit() == 0 {
+			return nil, errOff
+		}
+		participant := c.Meeting.Id + "/" + c.Pass.Attendee.Person()
+		if !s.turns.take(participant) {
+			return nil, webapi.ErrRateLimited
+		}
+		defer s.turns.release(participant)
+		var cancel context.CancelFunc
+		c.Ctx, cancel = context.WithTimeout(c.Ctx, requestTimeout)
+		defer cancel()
+		result, err := h(c)
+		s.metrics.countRefusal(err)
+		return result, err
+	}
+}
+
+// number reads a parameter that counts bytes.
+func number(c *webapi.Call, name string) (int64, error) {
+	n, err := strconv.ParseUint(c.R.URL.Query().Get(name), 10, 32)
+	if err != nil {
+		return 0, webapi.Invalid("%s must be a number of bytes", name)
+	}
+	return int64(n), nil
+}
