@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// The Names of the Calls that participants make about themselves.
+// Values of Event.Name, for the requests with which a participant changes their own mode or name.
 const (
 	SitAtTable = "SitAtTable" // Identity becomes a companion
 	Rename     = "Rename"     // the guest Identity takes the name Value, which is their first one and a second word

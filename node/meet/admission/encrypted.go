@@ -29,8 +29,9 @@ func requireEncryption(c *webapi.Call) error {
 	return webapi.Excluded(rights.Clients)
 }
 
-// requirePlace refuses one more participant in a full room. If concurrent joins exceed the limit, the last ones wait
-// for a key. So do they if the room does not answer, because a failing node must not keep everyone out.
+// requirePlace refuses a participant if the room is full. It admits them if the room does not answer, because a
+// failing node must not keep everyone out. That, or concurrent joins, can exceed the limit; the participants beyond it
+// then get no key until another leaves.
 func (s *Service) requirePlace(c *webapi.Call, identity string) error {
 	present, _ := s.opts.Rooms.Seated(c.Ctx, c.Here)
 	others := slices.DeleteFunc(present, func(p webapi.Occupant) bool { return p.Identity == identity })

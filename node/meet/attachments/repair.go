@@ -39,7 +39,8 @@ func (v *survey) onlyCopyIsOn(node, id string) bool {
 	return len(complete) == 1 && complete[0].node == node && !v.attachment(id).Deleted
 }
 
-// copyToAnother prefers to complete a partial copy.
+// copyToAnother gives a file its second copy. It first tries the nodes that already have a part of the file, because
+// they only need the rest.
 func (s *Service) copyToAnother(ctx context.Context, a *meetpb.Attachment, v *survey) {
 	targets := v.holders(a.Id)
 	for _, node := range s.candidates(v) {
