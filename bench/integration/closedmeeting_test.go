@@ -398,9 +398,14 @@ func (j *jury) signOut(a *attendee) string {
 	}
 	defer time.Sleep(propagation)
 	a.signedIn, a.signOuts = false, a.signOuts+1
-	if j.random.IntN(2) == 0 {
+	switch way := j.random.IntN(6); {
+	case way < 2:
 		a.browse("POST", "/auth/signout")
 		return a.name + " signs out"
+	case way < 5:
+		named := [][]string{{"sub"}, {"sid"}, {"sub", "sid"}}[way-2]
+		j.logOutAtProvider("paris", a.name, named...)
+		return fmt.Sprint(a.name, " logs out at the provider, which names ", named)
 	}
 	_, err := j.Nodes["paris"].Node.Admin().SignOutUser(j.t.Context(), &adminpb.UserRequest{User: addressOf(a.name)})
 	check(j.t, err)

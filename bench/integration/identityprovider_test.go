@@ -53,7 +53,7 @@ func (c *Cluster) startProvider(region string) {
 				token, _ := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.MapClaims{
 					"iss": issuer, "aud": "maille", "sub": name, "nonce": nonce, "name": name,
 					"email": addressOf(name), "email_verified": true, "iat": time.Now().Unix(),
-					"exp": time.Now().Unix() + 60,
+					"exp": time.Now().Unix() + 60, "sid": "session of " + name,
 				}).SignedString([]byte(providerSecret))
 				body = object{"access_token": "opaque", "token_type": "Bearer", "id_token": token}
 			}
@@ -96,6 +96,28 @@ func (v *visitor) signIn() *visitor {
 	v.browse("GET", "/m/api/session")
 	v.pass = ""
 	return v
+}
+
+// logOutAtProvider sends the provider's back-channel logout to a node. named has the claims sub, sid, or both.
+func (c *Cluster) logOutAtProvider(node, name string, named ...string) {
+	c.t.Helper()
+	claims := jwt.MapClaims{
+		"iss": "http://" + providerHost, "aud": "maille", "jti": "1", "iat": time.Now().Unix(),
+		"exp": time.Now().Unix() + 60, "events": object{"http://schemas.openid.net/event/backchannel-logout": object{}},
+	}
+	for _, claim := range named {
+		claims[claim] = map[string]string{"sub": name, "sid": "session of " + name}[claim]
+	}
+	token, err := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString([]byte(providerSecret))
+	check(c.t, err)
+	provider := c.visit(node, "the provider", "")
+	form := url.Values{"logout_token": {token}}
+	res, err := provider.http.PostForm(provider.origin().String()+"/auth/backchannel-logout", form)
+	check(c.t, err)
+	defer res.Body.Close()
+	if res.StatusCode != http.StatusOK {
+		c.t.Fatalf("the logout of %s is answered with %s", name, res.Status)
+	}
 }
 
 // owns creates a meeting, and returns its link.

@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { assert, until } from "../lib/check.mjs";
+import { logOutAtProvider } from "./logout.mjs";
 import { startKeycloak, startLemonLDAP } from "./providers.mjs";
 import { says, TownHall } from "./townhall.mjs";
 
@@ -163,5 +164,6 @@ export default [
     "colleagues enter and others wait; a removal is undone; the last host is asked": meet,
     "the help desk finds a call by name, address, title and link": find,
     "a user is exported, replaced and erased, also on a node that is down": depart,
+    "a logout at the provider ends that sign-in and its call, through another node": logOutAtProvider,
   }),
 ];

@@ -16,7 +16,13 @@ const LOCAL = `http://127.0.0.1:${PORT}`;
 const CLIENT = { client_id: "maille", client_secret: "the-secret-of-this-client" };
 
 /**
- * @typedef {{oidc: object, logIn: (page: import("playwright-core").Page, account: string) => Promise<void>}} Provider
+ * @typedef {object} Provider
+ * @property {object} oidc the settings of the same name
+ * @property {(page: import("playwright-core").Page, account: string) => Promise<void>} logIn
+ * @property {typeof keycloakAdmin} [admin]
+ */
+
+/**
  * @typedef {(ctx: object, url: string, origin: string) => Promise<Provider>} Starter origin is that of the meeting service
  */
 
@@ -50,14 +56,28 @@ const ready = (route) => until("the provider answers", 40, () => fetch(`${LOCAL}
 /** Roles rather than people: the account, its name, and its domain. */
 const ACCOUNTS = [["greffiere", "Greffière", "Déléguée", "town.example"], ["deputy", "Deputy", "Mayor", "town.example"], ["supplier", "Outside", "Supplier", "firm.example"]];
 
+/**
+ * Calls Keycloak's administration API below /admin/realms. Each call gets a new token, which lasts only a minute.
+ * @type {(method: string, route: string, body?: object) => Promise<any>}
+ */
+async function keycloakAdmin(method, route, body) {
+  const credentials = { grant_type: "password", client_id: "admin-cli", username: "admin", password: "admin" };
+  const granted = await fetch(`${LOCAL}/realms/master/protocol/openid-connect/token`,
+    { method: "POST", body: new URLSearchParams(credentials) });
+  const { access_token: token } = await granted.json();
+  const headers = { Authorization: `Bearer ${token}`, "Content-Type": "application/json" };
+  const response = await fetch(`${LOCAL}/admin/realms${route}`, { method, headers, body: JSON.stringify(body) });
+  const text = await response.text();
+  assert(response.ok, `Keycloak refuses ${method} ${route}: ${text}`);
+  return text && JSON.parse(text);
+}
+
 /** @type {Starter} */
 export async function startKeycloak(ctx, url, origin) {
   if (!process.env.KEYCLOAK) throw new Skip("needs KEYCLOAK=/path/to/bin/kc.sh");
   start(ctx, "keycloak", process.env.KEYCLOAK, ["start-dev", "--db=dev-mem", "--http-host=127.0.0.1", `--http-port=${PORT}`, `--hostname=${url}`, "--proxy-headers=xforwarded"],
     { KC_BOOTSTRAP_ADMIN_USERNAME: "admin", KC_BOOTSTRAP_ADMIN_PASSWORD: "admin", JAVA_OPTS_APPEND: "-XX:TieredStopAtLevel=1" });
   await ready("/realms/master");
-  const credentials = new URLSearchParams({ grant_type: "password", client_id: "admin-cli", username: "admin", password: "admin" });
-  const { access_token: token } = await (await fetch(`${LOCAL}/realms/master/protocol/openid-connect/token`, { method: "POST", body: credentials })).json();
   const realm = {
     realm: "town", enabled: true, roles: { realm: [{ name: "chair" }] },
     clients: [{
@@ -67,10 +87,10 @@ export async function startKeycloak(ctx, url, origin) {
       username, firstName, lastName, email: `${username}@${domain}`, enabled: true, credentials: [{ type: "password", value: username }], realmRoles: username === "deputy" ? ["chair"] : [],
     })),
   };
-  const created = await fetch(`${LOCAL}/admin/realms`, { method: "POST", headers: { Authorization: `Bearer ${token}`, "Content-Type": "application/json" }, body: JSON.stringify(realm) });
-  assert(created.ok, `the realm was not created: ${await created.text()}`);
+  await keycloakAdmin("POST", "", realm);
   return {
     oidc: { issuer: `${url}/realms/town`, ...CLIENT },
+    admin: keycloakAdmin,
     async logIn(page, account) {
       for (const field of ["#username", "#password"]) await page.fill(field, account);
       await page.click("#kc-login");

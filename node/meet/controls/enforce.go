@@ -64,7 +64,7 @@ func (s *Service) enforceLocally(ctx context.Context, room string) (occupied boo
 	case m == nil && (len(local) == 0 || !s.api.Directory.Deleted(id)): // this node may be behind
 		return len(local) > 0, nil
 	case len(local) == 0 || slices.ContainsFunc(all, current):
-		s.watched.setUsers(room, usersOf(m, local))
+		s.watched.setSignIns(room, signInsOf(m, local))
 		return len(local) > 0, cmp.Or(s.enforce(ctx, m, local), s.opts.Occupied(ctx, m, room, local))
 	}
 	// Closing the room also stops a recording, and gives clients the right reason.
@@ -76,13 +76,15 @@ func (s *Service) enforceLocally(ctx context.Context, room string) (occupied boo
 	})
 }
 
-func usersOf(m *meetpb.Meeting, seated []webapi.Occupant) map[string]bool {
-	users := make(map[string]bool)
+func signInsOf(m *meetpb.Meeting, seated []webapi.Occupant) map[string]bool {
+	subjects := make(map[string]bool)
 	for _, p := range seated {
 		seat, _ := credentials.SeatOf(p.Attributes)
-		users[signin.UserOf(seat.Session(m))] = true
+		for _, subject := range signin.SubjectsOf(seat.Session(m)) {
+			subjects[subject] = true
+		}
 	}
-	return users
+	return subjects
 }
 
 // outdated reports whether a participant's round is over. m is nil if the meeting was deleted.

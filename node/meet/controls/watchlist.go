@@ -30,7 +30,7 @@ type watchList struct {
 type watch struct {
 	due, occupied time.Time
 	running       bool
-	users         map[string]bool // the IDs of the local participants who are signed in, as of the last check
+	signIns       map[string]bool // signin.SubjectsOf the local participants, as of the last check
 }
 
 // add schedules a check, because a participant is joining.
@@ -81,22 +81,22 @@ func (l *watchList) checkBy(room string, due time.Time) {
 	}
 }
 
-// signedOut schedules a check of the rooms that a user may be in.
-func (l *watchList) signedOut(user string) {
+// signedOut schedules a check of the rooms that a user, or their session at the provider, may be in.
+func (l *watchList) signedOut(subject string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, w := range l.rooms {
-		if w.running || w.users[user] {
+		if w.running || w.signIns[subject] {
 			w.due = time.Time{}
 		}
 	}
 }
 
-// setUsers may only be called during a check.
-func (l *watchList) setUsers(room string, users map[string]bool) {
+// setSignIns may only be called during a check.
+func (l *watchList) setSignIns(room string, subjects map[string]bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.rooms[room].users = users
+	l.rooms[room].signIns = subjects
 }
 
 // wait returns the time until the next check that is planned, or enforceInterval if that is shorter.

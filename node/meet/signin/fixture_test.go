@@ -13,6 +13,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -55,6 +56,7 @@ type fakeProvider struct {
 	postOnly, hangs bool
 	secret          string
 	redeemed        []url.Values
+	keyFetches      atomic.Int32
 }
 
 func (p *fakeProvider) sign(c jwt.MapClaims, key any) string {
@@ -80,6 +82,7 @@ func (p *fakeProvider) RoundTrip(r *http.Request) (*http.Response, error) {
 			"jwks_uri": issuer + "/keys", "userinfo_endpoint": issuer + "/userinfo", "end_session_endpoint": p.logout,
 		}
 	case "/keys":
+		p.keyFetches.Add(1)
 		body = jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: p.published.Public()}}}
 	case "/token":
 		c := jwt.MapClaims{

@@ -21,6 +21,7 @@ import (
 	"maille/node/limits/destination"
 	"maille/node/util/httpclient"
 	adminpb "maille/proto/admin"
+	"maille/relay/leaky"
 )
 
 const (
@@ -45,6 +46,7 @@ type provider struct {
 	// proxied uses outbound_proxy, and is nil if that does not apply to the issuer. direct uses only HTTPS_PROXY.
 	proxied, direct *http.Client
 
+	keyFetches  leaky.Limiter
 	discovering singleflight.Group
 	discovered  atomic.Pointer[discovery]
 	// rejected is when the provider last rejected the client secret, or nil if it has accepted it since.
@@ -87,6 +89,7 @@ func newProvider(cfg config.OIDC, node, proxy string, dial destination.Dial) *pr
 		return client
 	}
 	p := &provider{cfg: cfg, node: node, direct: newClient(http.ProxyFromEnvironment)}
+	p.keyFetches.Rate, p.keyFetches.Burst = keyFetchRate, keyFetchBurst
 	if issuer, err := url.Parse(cfg.Issuer); err == nil {
 		if via, _ := httpclient.Through(proxy)(&http.Request{URL: issuer}); via != nil {
 			p.proxied = newClient(httpclient.Through(proxy))
@@ -175,7 +178,9 @@ func (p *provider) fetch(d *discovery) error {
 			return fmt.Errorf("the provider's endpoint %q does not use HTTPS", endpoint)
 		}
 	}
-	d.keys = keySet{oidc.NewRemoteKeySet(ctx, d.JWKSURL), p.cfg.ClientSecret}
+	keyClient := *d.client
+	keyClient.Transport = paced{d.client.Transport, &p.keyFetches}
+	d.keys = keySet{oidc.NewRemoteKeySet(oidc.ClientContext(ctx, &keyClient), d.JWKSURL), p.cfg.ClientSecret}
 	return nil
 }
 

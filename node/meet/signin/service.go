@@ -2,7 +2,7 @@
 //
 // An attempt to sign in lives in a cookie (attempt.go), so any node can complete it and anonymous requests store
 // nothing. A session is a cookie whose hash is in the cluster's store (session.go), so it depends on no signing key and
-// can be revoked. The provider (provider.go) is contacted only to sign in and out.
+// can be revoked, also by the provider (logout.go). The provider (provider.go) is contacted only to sign in and out.
 package signin
 
 import (
@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"maille/node/clientaddr"
@@ -23,12 +24,13 @@ import (
 	"maille/relay/fault"
 )
 
-// Operators register callbackPath and signedOutPath with their provider, so these must not change.
+// Operators register callbackPath, signedOutPath and logoutPath with their provider, so these must not change.
 const (
 	signInPath    = "/auth/signin"
 	callbackPath  = "/auth/callback"
 	signOutPath   = "/auth/signout"
 	signedOutPath = "/auth/signedout"
+	logoutPath    = "/auth/backchannel-logout"
 	homePath      = "/m/"
 )
 
@@ -57,6 +59,8 @@ type Service struct {
 	sessions sessions
 	limiter  limiter
 	trials   *store.Table[*adminpb.SignInTest]
+
+	failedLogout atomic.Pointer[failedLogout] // the latest
 }
 
 // New registers the routes under /auth/, or returns nil if there is no issuer. origin returns the scheme and host at which
@@ -75,6 +79,7 @@ func New(d feature.Deps, origin func(*http.Request) string) *Service {
 	d.HTTP.Handle("GET "+callbackPath, private(s.callback))
 	d.HTTP.Handle("POST "+signOutPath, http.NewCrossOriginProtection().Handler(private(s.signOut)))
 	d.HTTP.Handle("GET "+signedOutPath, http.RedirectHandler(homePath, http.StatusSeeOther))
+	d.HTTP.Handle("POST "+logoutPath, private(s.backChannelLogout))
 	d.Problems(s.problems)
 	return s
 }
@@ -82,7 +87,7 @@ func New(d feature.Deps, origin func(*http.Request) string) *Service {
 func (s *Service) rules() config.OIDC { return s.deps.Config.Current().Meetings.OIDC }
 
 func (s *Service) problems() []*adminpb.Problem {
-	out := s.provider.problems()
+	out := append(s.provider.problems(), s.logoutProblems()...)
 	for _, rule := range s.rules().DeadRules() {
 		out = append(out, &adminpb.Problem{Node: s.deps.Config.Name, Text: rule.Problem, Next: rule.Correction})
 	}
@@ -180,7 +185,9 @@ func (s *Service) startSession(w http.ResponseWriter, r *http.Request, a attempt
 	}
 	jar := s.cookies(w, r)
 	previous := s.sessions.find(r.Context(), jar.get(sessionCookie))
-	value, err := s.sessions.start(userOf(cfg, id.claims), f, id.issued, a.nonce(), previous)
+	user := userOf(cfg, id.claims)
+	key := sessionKey(user.ID, id.issued, a.nonce(), id.providerSession)
+	value, err := s.sessions.start(key, user, f, previous)
 	if err != nil {
 		return err
 	}

@@ -53,23 +53,25 @@ func (s *session) current(cfg config.OIDC) *User {
 }
 
 type sessions struct {
-	// hashes is keyed by the user, and the issue time and nonce of the ID token. A replayed token therefore finds its
-	// entry, which outlives the token's acceptance. The hash is empty after sign-out; see also replacedBy.
+	// hashes is keyed by sessionKey. A replayed ID token therefore finds its entry, which outlives the token's
+	// acceptance. The hash is empty after sign-out; see also replacedBy.
 	hashes   *store.Table[*wrapperspb.StringValue]
 	signOuts *store.Table[*wrapperspb.Int64Value]
+	logouts  *store.Table[*wrapperspb.Int64Value]
 	cfg      config.OIDC
 	life     time.Duration
 }
 
 func openSessions(s *store.Store, cfg config.OIDC) sessions {
 	life := time.Duration(cfg.SessionS) * time.Second
-	kind := store.Kind{ // an entry takes 72 bytes
+	kind := store.Kind{ // an entry takes up to 82 bytes
 		Name: "sign-in sessions", Prefix: sessionPrefix, MaxEntries: 600_000, MaxBytes: 48 << 20,
 		Life: max(life, 2*tokenAgeLimit),
 	}
 	return sessions{
 		cfg: cfg, life: life, hashes: store.NewTable[*wrapperspb.StringValue](s, kind, nil),
 		signOuts: store.NewTable[*wrapperspb.Int64Value](s, signOutKind, nil),
+		logouts:  store.NewTable[*wrapperspb.Int64Value](s, logoutKind(life), nil),
 	}
 }
 
@@ -83,11 +85,17 @@ func keyAt(user string, issued time.Time) string {
 	return fmt.Sprintf("%s/%010d", user, issued.Unix())
 }
 
+// sessionKey derives a session's key from its ID token. providerSession may be "".
+func sessionKey(user string, issued time.Time, nonce, providerSession string) string {
+	return keyAt(user, issued) + nonce[:nonceKeySize] + providerSession
+}
+
 // start returns the cookie of a new session, and ends the browser's previous one, which may be nil. It needs no quorum.
-func (s sessions) start(
-	user User, f facts, issued time.Time, nonce string, previous *session,
-) (cookie string, err error) {
-	now, key := time.Now(), keyAt(user.ID, issued)+nonce[:nonceKeySize]
+func (s sessions) start(key string, user User, f facts, previous *session) (cookie string, err error) {
+	now := time.Now()
+	if s.loggedOut(key) {
+		return "", fmt.Errorf("%w: the user has logged out at the provider meanwhile", errExpired)
+	}
 	if _, used := s.hashes.Get(key); used {
 		return "", errors.New("the ID token has been used before")
 	}
@@ -122,7 +130,7 @@ func (s sessions) find(ctx context.Context, cookie string) *session {
 		defer cancel()
 		stored, _ = s.hashes.Await(ctx, found.Key)
 	}
-	if subtle.ConstantTimeCompare([]byte(stored.GetValue()), []byte(s.hash(cookie))) != 1 {
+	if subtle.ConstantTimeCompare([]byte(stored.GetValue()), []byte(s.hash(cookie))) != 1 || s.loggedOut(found.Key) {
 		return nil
 	}
 	return &found

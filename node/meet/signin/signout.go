@@ -46,18 +46,17 @@ func (s *Service) Ended(session string) bool {
 		}
 		next, replaced := strings.CutPrefix(stored.Value, replacedBy)
 		if !replaced {
-			return stored.Value == ""
+			return stored.Value == "" || s.sessions.loggedOut(session)
 		}
 		session = next
 	}
-	user := UserOf(session)
-	for _, who := range []string{user, Everyone} {
+	for _, who := range []string{UserOf(session), Everyone} {
 		at, ok := s.sessions.signOuts.Get(who)
-		if ok && session < keyAt(user, time.UnixMilli(at.Value).Add(time.Second)) {
+		if ok && startedBy(session, time.UnixMilli(at.Value)) {
 			return true
 		}
 	}
-	return false
+	return s.sessions.loggedOut(session)
 }
 
 // SignedOutSince returns the users whom an operator has signed out since a time, which may include Everyone.
@@ -73,12 +72,13 @@ func (s *Service) SignedOutSince(unixMs int64) (users []string) {
 	return users
 }
 
-// WatchSignOuts calls fn with the ID of a user of whom a session may have ended.
-func (s *Service) WatchSignOuts(fn func(user string)) {
+// WatchSignOuts calls fn with one of the SubjectsOf a session that may have ended.
+func (s *Service) WatchSignOuts(fn func(subject string)) {
 	if s == nil {
 		return
 	}
 	s.sessions.signOuts.Watch(fn)
+	s.sessions.logouts.Watch(fn)
 	s.sessions.hashes.Watch(func(session string) {
 		if s.Ended(session) {
 			fn(UserOf(session))
@@ -94,7 +94,7 @@ func (s *Service) Sessions(user string) (keys []string) {
 		return nil
 	}
 	for _, row := range s.sessions.hashes.List(user + "/") {
-		if isLive(row.Value.Value) {
+		if isLive(row.Value.Value) && !s.sessions.loggedOut(row.ID) {
 			keys = append(keys, row.ID)
 		}
 	}

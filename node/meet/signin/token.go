@@ -35,8 +35,8 @@ type keySet struct {
 
 func (k keySet) VerifySignature(ctx context.Context, token string) ([]byte, error) {
 	if signed, err := jose.ParseSignedCompact(token, []jose.SignatureAlgorithm{jose.HS256, jose.HS384, jose.HS512}); err == nil {
-		// go-jose refuses a key that is shorter than the hash, but providers use one. HMAC pads it with zeros anyway (RFC 2104),
-		// and these tokens come straight from the provider.
+		// go-jose refuses a key that is shorter than the hash, but providers use one. HMAC pads it with zeros anyway (RFC 2104).
+		// ID tokens come straight from the provider, and whoever guesses the secret can only forge logouts.
 		return signed.Verify(append([]byte(k.secret), make([]byte, max(0, sha512.Size-len(k.secret)))...))
 	}
 	return k.published.VerifySignature(ctx, token)
@@ -46,8 +46,10 @@ func (k keySet) VerifySignature(ctx context.Context, token string) ([]byte, erro
 type identity struct {
 	token  string
 	issued time.Time
-	claims claims   // including those from userinfo
-	notes  []string // for an operator who tests the sign-in
+	// providerSession is a result of providerSessionID.
+	providerSession string
+	claims          claims   // including those from userinfo
+	notes           []string // for an operator who tests the sign-in
 }
 
 // redeem exchanges an authorization code for the user's identity.
@@ -162,7 +164,8 @@ func (p *provider) verify(ctx context.Context, d *discovery, raw, nonce string) 
 	case time.Since(token.IssuedAt).Abs() > tokenAgeLimit:
 		return nil, fmt.Errorf("the ID token was issued at %v; check the clocks of this node and the provider", token.IssuedAt)
 	}
-	return &identity{token: raw, issued: token.IssuedAt, claims: c}, nil
+	session := providerSessionID(p.cfg.Issuer, c.text("sid"))
+	return &identity{token: raw, issued: token.IssuedAt, providerSession: session, claims: c}, nil
 }
 
 // userInfo replaces go-oidc's, which supports no HS256 and does not check for whom a signed response is meant.

@@ -76,9 +76,11 @@ func (c claims) merge(info claims) {
 	maps.Copy(c, info)
 }
 
+func userID(issuer, subject string) string { return hash(issuer, subject)[:shortHashSize] }
+
 // userOf applies the rules as they are at sign-in.
 func userOf(cfg config.OIDC, c claims) User {
-	u := User{ID: hash(cfg.Issuer, c.text("sub"))[:shortHashSize]}
+	u := User{ID: userID(cfg.Issuer, c.text("sub"))}
 	u.apply(cfg, factsOf(cfg, c))
 	fullName := c.text("given_name") + " " + cmp.Or(c.text("usual_name"), c.text("family_name"))
 	for _, name := range []string{c.text("name"), fullName, c.text("preferred_username"), u.Email, c.text("upn"), c.text("unique_name"), c.text("sub")} {

@@ -1,0 +1,74 @@
+package signin
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+
+	"maille/relay/leaky"
+)
+
+// keyFetchRate, per second, and keyFetchBurst limit the requests for the provider's keys. go-oidc repeats that request
+// for every bad signature, and anyone can send a logout token.
+const keyFetchRate, keyFetchBurst = 1, 5
+
+// verifyLogout follows Back-Channel Logout, 2.6. go-oidc checks the signature, the issuer, the audience, the expiry,
+// the event, and that there is no nonce. genuine reports whether the provider has signed the token as an event.
+func (p *provider) verifyLogout(ctx context.Context, raw string) (l logout, genuine bool, err error) {
+	d, err := p.discover()
+	if err != nil {
+		return logout{}, false, err
+	}
+	keys := &eventKeys{keySet: d.keys}
+	token, err := oidc.NewVerifier(p.cfg.Issuer, keys, &oidc.Config{
+		ClientID: p.cfg.ClientID, SupportedSigningAlgs: algorithms,
+		Now: func() time.Time { return time.Now().Add(-tokenAgeLimit) }, // a token expires within two minutes
+	}).VerifyLogout(ctx, raw)
+	if err != nil {
+		return logout{}, keys.signedEvent, err
+	}
+	if time.Since(token.IssuedAt).Abs() > tokenAgeLimit {
+		return logout{}, true, fmt.Errorf("the logout token was issued at %v", token.IssuedAt.UTC())
+	}
+	l = logout{providerSession: providerSessionID(p.cfg.Issuer, token.SessionID), issued: token.IssuedAt}
+	if token.Subject != "" {
+		l.user = userID(p.cfg.Issuer, token.Subject)
+	}
+	return l, true, nil
+}
+
+// eventKeys notes whether it has verified a token with the claim events. Users hold other tokens with a valid signature.
+type eventKeys struct {
+	keySet
+	signedEvent bool
+}
+
+func (k *eventKeys) VerifySignature(ctx context.Context, token string) ([]byte, error) {
+	payload, err := k.keySet.VerifySignature(ctx, token)
+	var c claims
+	if err == nil {
+		_ = json.Unmarshal(payload, &c) // go-oidc reports the error
+	}
+	k.signedEvent = c["events"] != nil
+	return payload, err
+}
+
+// paced delays requests instead of refusing them, so that a flood cannot hide a new key. They do not queue up, because
+// go-oidc shares one among all callers.
+type paced struct {
+	next  http.RoundTripper
+	limit *leaky.Limiter
+}
+
+func (p paced) RoundTrip(r *http.Request) (*http.Response, error) {
+	select {
+	case <-time.After(p.limit.Reserve(1, time.Now())):
+		return p.next.RoundTrip(r)
+	case <-r.Context().Done():
+		return nil, r.Context().Err()
+	}
+}
