@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maille/node/meet"
+	"maille/node/meet/monthly"
 	adminpb "maille/proto/admin"
 	sessionspb "maille/proto/sessions"
 )
@@ -19,7 +19,7 @@ func TestUsageAndSearchByMeeting(t *testing.T) {
 		host := c.visit("paris", "host", m.HostLink).enters("host")
 		time.Sleep(time.Minute)
 		host.act("end", nil)
-		time.Sleep(meet.UsageFlushInterval + propagation)
+		time.Sleep(monthly.FlushInterval + propagation)
 		admin := c.Nodes["marseille"].Node.Admin()
 		report, err := admin.Usage(t.Context(), new(adminpb.UsageRequest))
 		if err != nil || len(report.Csv) != 2 || report.Csv[1] != time.Now().UTC().Format("2006-01")+",1,2,2,0.0" ||

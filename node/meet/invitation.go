@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"maille/node/meet/calendar"
 	"maille/node/meet/directory"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
@@ -21,15 +22,15 @@ func (s *Service) requestedSchedule(c *webapi.Call) (func(*meetpb.Meeting), erro
 	if q.Schedule.Start == "" {
 		return func(m *meetpb.Meeting) { m.Schedule, m.AppointmentEndS = nil, 0 }, nil
 	}
-	q.Schedule.Start = toStartLayout(q.Schedule)
-	start, err := scheduleStart(q.Schedule, s.api.Now())
+	q.Schedule.Start = calendar.NormalStart(q.Schedule)
+	start, err := calendar.Start(q.Schedule, s.api.Now())
 	if err != nil {
 		return nil, webapi.Fail(http.StatusBadRequest, "invalid_schedule", err.Error())
 	}
 	return func(m *meetpb.Meeting) {
 		m.Schedule, m.ExpiresS = q.Schedule, max(m.ExpiresS, start.AddDate(0, 0, int(s.cfg.ExpiryDays)).Unix())
 		if c.Proved == rights.Applications || m.AppointmentEndS != 0 {
-			m.AppointmentEndS = scheduleEndS(q.Schedule, start)
+			m.AppointmentEndS = calendar.EndS(q.Schedule, start)
 		}
 	}, nil
 }
@@ -68,7 +69,7 @@ func (s *Service) calendarFile(c *webapi.Call) (any, error) {
 	if m.Attendance {
 		description += "\n\n" + language.Text("attendanceNotice")
 	}
-	file, err := calendarEvent{
+	file, err := calendar.Event{
 		UID: c.Room + "@maille", Title: cmp.Or(m.Title, language.Text("title")), URL: url, Description: description,
 		Created: time.Unix(m.CreatedS, 0), Schedule: m.Schedule,
 	}.File(s.api.Now())

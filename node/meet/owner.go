@@ -3,6 +3,7 @@ package meet
 import (
 	"cmp"
 
+	"maille/node/meet/brand"
 	"maille/node/meet/decisions"
 	"maille/node/meet/directory"
 	"maille/node/meet/rights"
@@ -51,7 +52,7 @@ func (s *Service) session(c *webapi.Call) (any, error) {
 	}
 	session := map[string]any{
 		"provider": provider, "user": user, "may_create": s.mayCreate(c), "subtitles": subtitles, "minutes": minutes,
-		"unverified": unverified, "brand": brandViewOf(cfg.Brand), "speech": abilities,
+		"unverified": unverified, "brand": brand.ViewOf(cfg.Brand), "speech": abilities,
 	}
 	if limit := s.api.Deps.Config.Current().ChatFileBytes(); limit > 0 {
 		session["chat_file_bytes"] = limit

@@ -12,6 +12,7 @@ import (
 	"maille/node/meet/admission"
 	"maille/node/meet/attachments"
 	"maille/node/meet/attendance"
+	"maille/node/meet/brand"
 	"maille/node/meet/chat"
 	"maille/node/meet/controls"
 	"maille/node/meet/council"
@@ -20,15 +21,18 @@ import (
 	"maille/node/meet/directory"
 	"maille/node/meet/groups"
 	"maille/node/meet/helpdesk"
+	"maille/node/meet/monthly"
 	"maille/node/meet/polls"
 	"maille/node/meet/recordings"
 	"maille/node/meet/signin"
 	"maille/node/meet/streaming"
+	"maille/node/meet/users"
 	"maille/node/meet/webapi"
 	"maille/node/quality/sessions"
 	"maille/node/transcribe"
 	"maille/node/transcribe/document"
 	"maille/node/web"
+	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
 )
 
@@ -59,8 +63,8 @@ type Service struct {
 	api   *webapi.Router
 	cfg   config.Meetings
 	opts  Options
-	users *helpdesk.Users
-	usage *monthlyCounter
+	users *users.Registry
+	usage *monthly.Counter
 	desk  *helpdesk.Desk
 
 	admission   *admission.Service
@@ -83,9 +87,9 @@ type Service struct {
 // New registers the service. Where it is off, the node has no pages, but still enforces the hosts' decisions on the
 // participants that other nodes send to it.
 func New(d feature.Deps, o Options) *Service {
-	s := &Service{cfg: d.Config.Meetings, opts: o, usage: openMonthlyCounter(d.Store), started: time.Now()}
+	s := &Service{cfg: d.Config.Meetings, opts: o, usage: monthly.Open(d.Store), started: time.Now()}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.users = helpdesk.OpenUsers(d.Store, time.Duration(s.cfg.ExpiryDays)*day)
+	s.users = users.Open(d.Store, time.Duration(s.cfg.ExpiryDays)*day)
 	s.api = newRouter(d, func() bool { return o.CatchUp(s.ctx) }, o.Audit)
 	s.api.Directory.KeepWhile(s.hasRecords)
 
@@ -149,8 +153,9 @@ func (s *Service) serve() {
 	s.polls.Serve()
 	s.councils.Serve()
 	s.streams.Serve()
-	serveLogo(s.api.Deps)
-	serveBackgrounds(s.api.Deps)
+	current := func() config.Brand { return s.api.Deps.Config.Current().Meetings.Brand }
+	brand.Serve(s.api.Deps.HTTP, current)
+	s.api.Deps.Problems(func() []*adminpb.Problem { return brand.Problems(s.api.Deps.Config.Name, current()) })
 }
 
 // Admission returns the part that joins ask.
@@ -195,7 +200,7 @@ func (s *Service) Start() {
 	s.repeat("attachment expiry", attachments.SweepInterval, func(time.Time) { s.attachments.Sweep() })
 	s.repeat("attachment repair", attachments.RepairInterval, func(time.Time) { s.attachments.Repair(s.ctx) })
 	s.repeat("meeting expiry", directory.PurgeInterval, s.purge)
-	s.repeat("meeting usage", UsageFlushInterval, func(time.Time) {
+	s.repeat("meeting usage", monthly.FlushInterval, func(time.Time) {
 		_ = s.usage.Flush() // maille status reports a full quota
 	})
 }

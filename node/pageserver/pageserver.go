@@ -15,6 +15,7 @@ import (
 	"net/url"
 
 	"maille/node/meet"
+	"maille/node/meet/brand"
 	"maille/node/meet/signin"
 	"maille/node/web"
 )
@@ -39,7 +40,7 @@ type Server struct {
 // forwardedRoutes are all that the page requests besides its own files.
 var forwardedRoutes = []string{
 	"GET /m/api/", "POST /m/api/", "PATCH /m/api/", "DELETE /m/api/", "GET /m/logo", signInPrefix,
-	"GET " + meet.BackgroundsPath + "{index}",
+	"GET " + brand.BackgroundsPath + "{index}",
 	"GET /rtc", "/rtc/", "GET /regions.json", "GET /links.json", "GET /unresponsive.json",
 }
 

@@ -13,8 +13,10 @@ import (
 	"maille/node/meet/council"
 	"maille/node/meet/directory"
 	"maille/node/meet/groups"
+	"maille/node/meet/names"
 	"maille/node/meet/polls"
 	"maille/node/meet/signin"
+	"maille/node/meet/users"
 	"maille/node/quality/sessions"
 	adminpb "maille/proto/admin"
 	meetpb "maille/proto/meet"
@@ -23,7 +25,7 @@ import (
 // Desk implements admin.HelpDesk.
 type Desk struct {
 	Directory  *directory.Directory
-	Users      *Users
+	Users      *users.Registry
 	SignIn     *signin.Service
 	History    *sessions.Service
 	Files      *files.Service
@@ -59,7 +61,7 @@ func describeUser(id string, u *meetpb.User) *adminpb.User {
 	}
 }
 
-func idsOf(rows []userRow) (ids []string) {
+func idsOf(rows []users.Row) (ids []string) {
 	for _, row := range rows {
 		ids = append(ids, row.ID)
 	}
@@ -72,7 +74,7 @@ func (d *Desk) ListMeetings(q *adminpb.ListMeetingsRequest) *adminpb.ListMeeting
 		return &adminpb.ListMeetingsResponse{Meetings: []*adminpb.Meeting{d.Describe(m)}, Total: 1}
 	}
 	out, limit := new(adminpb.ListMeetingsResponse), int(min(cmp.Or(q.Limit, listLimit), listLimit))
-	title, owners := newUserQuery(q.Find), append(idsOf(d.Users.WithAddress(q.Find)), q.Find)
+	title, owners := names.NewQuery(q.Find), append(idsOf(d.Users.WithAddress(q.Find)), q.Find)
 	var found []*meetpb.Meeting
 	newest := func() []*meetpb.Meeting {
 		slices.SortFunc(found, func(a, b *meetpb.Meeting) int {
@@ -99,7 +101,7 @@ func (d *Desk) ListMeetings(q *adminpb.ListMeetingsRequest) *adminpb.ListMeeting
 func (d *Desk) Search(text string) *adminpb.SearchResponse {
 	rows, meetings := d.Users.Search(text), d.ListMeetings(&adminpb.ListMeetingsRequest{Find: text, Limit: matchLimit})
 	out := &adminpb.SearchResponse{Meetings: meetings.Meetings, Truncated: max(len(rows), int(meetings.Total)) > matchLimit}
-	slices.SortStableFunc(rows, func(a, b userRow) int { return cmp.Compare(a.Value.Name, b.Value.Name) })
+	slices.SortStableFunc(rows, func(a, b users.Row) int { return cmp.Compare(a.Value.Name, b.Value.Name) })
 	for _, row := range rows[:min(len(rows), matchLimit)] {
 		out.Users = append(out.Users, describeUser(row.ID, row.Value))
 	}

@@ -1,4 +1,5 @@
-// Package names compares the names of people, and reads the lists of them that users paste. It does no I/O.
+// Package names compares and searches the names of people, and reads the lists of them that users paste. It does no
+// I/O.
 package names
 
 import (

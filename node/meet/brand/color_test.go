@@ -1,4 +1,4 @@
-package meet
+package brand
 
 import (
 	"math"
@@ -17,7 +17,7 @@ func TestEveryColourBecomesReadable(t *testing.T) {
 			t.Errorf("%v stays unreadable", c)
 		}
 	}
-	if v := brandViewOf(config.Brand{Color: "#000091"}); v.Light != "#000091" || v.Dark == v.Light {
+	if v := ViewOf(config.Brand{Color: "#000091"}); v.Light != "#000091" || v.Dark == v.Light {
 		t.Errorf("a dark blue becomes %+v", v)
 	}
 }

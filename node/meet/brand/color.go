@@ -1,4 +1,4 @@
-package meet
+package brand
 
 import (
 	"fmt"

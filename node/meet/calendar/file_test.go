@@ -1,4 +1,4 @@
-package meet
+package calendar
 
 import (
 	"strings"
@@ -9,7 +9,7 @@ import (
 	meetpb "maille/proto/meet"
 )
 
-var calendarNow = time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+var now = time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func monthlyRule() *meetpb.Schedule {
 	return &meetpb.Schedule{Start: "2027-03-29T10:00", Zone: "Europe/Paris", Minutes: 90, Repeat: "monthly", Until: "2027-06-30"}
@@ -17,15 +17,15 @@ func monthlyRule() *meetpb.Schedule {
 
 // The browser case service-invitation expands such files with an independent parser.
 func TestFile(t *testing.T) {
-	b, err := calendarEvent{
+	b, err := Event{
 		Title:    "a,b;c\\d\nEND:VEVENT" + strings.Repeat("é", 90),
 		Schedule: monthlyRule(),
-	}.File(calendarNow)
+	}.File(now)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for line := range strings.SplitSeq(string(b), "\r\n") {
-		if len(line) > calendarLineLimit || !utf8.ValidString(line) {
+		if len(line) > lineLimit || !utf8.ValidString(line) {
 			t.Errorf("badly folded: %q", line)
 		}
 	}
@@ -51,7 +51,7 @@ func TestInvalidSchedules(t *testing.T) {
 	} {
 		s := monthlyRule()
 		change(s)
-		if _, err := scheduleStart(s, calendarNow); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Start(s, now); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", want, err)
 		}
 	}

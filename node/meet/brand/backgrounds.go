@@ -1,4 +1,4 @@
-package meet
+package brand
 
 import (
 	"fmt"
@@ -10,9 +10,6 @@ import (
 	"strconv"
 	"strings"
 )
-
-// An organisation can offer its own images as virtual backgrounds. The files are read for each request, so they can be
-// replaced.
 
 const (
 	// BackgroundsPath is followed by the position of a file in meetings.brand.backgrounds.

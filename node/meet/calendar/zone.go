@@ -1,4 +1,4 @@
-package meet
+package calendar
 
 import (
 	"fmt"

@@ -1,4 +1,5 @@
-package helpdesk
+// Package users keeps the name and address of each user who has signed in, so that others can name and find them.
+package users
 
 import (
 	"context"
@@ -14,9 +15,7 @@ import (
 	meetpb "maille/proto/meet"
 )
 
-// Users keeps the name and address of each user who has signed in, so that others can name and find them.
-
-var userKind = store.Kind{
+var kind = store.Kind{
 	Name: "users", Prefix: "meet/user/", MaxEntries: 600_000, MaxBytes: 96 << 20, Life: store.Forever,
 	Advice: "lower meetings.expiry_days",
 }
@@ -28,24 +27,24 @@ const (
 	commitTimeout = time.Second
 )
 
-// userRow is a user with their ID.
-type userRow = store.Row[*meetpb.User]
+// Row is a user with their ID.
+type Row = store.Row[*meetpb.User]
 
-// Users is safe for concurrent use. It only commits, because an erasure does not reach provisional writes.
-type Users struct {
+// Registry is safe for concurrent use. It only commits, because an erasure does not reach provisional writes.
+type Registry struct {
 	table *store.Table[*meetpb.User]
 	life  time.Duration
 }
 
-// OpenUsers declares the table. A user who does not sign in is kept for at least life.
-func OpenUsers(s *store.Store, life time.Duration) *Users {
-	return &Users{store.NewTable(s, userKind, func(u *meetpb.User) []string {
+// Open declares the table. A user who does not sign in is kept for at least life.
+func Open(s *store.Store, life time.Duration) *Registry {
+	return &Registry{store.NewTable(s, kind, func(u *meetpb.User) []string {
 		return []string{names.LowerASCII(u.Email)}
 	}), life + renewInterval}
 }
 
 // Note stores a user, unless a later sign-in has. It needs a quorum.
-func (r *Users) Note(ctx context.Context, u *signin.User) error {
+func (r *Registry) Note(ctx context.Context, u *signin.User) error {
 	stored := r.Get(u.ID)
 	next := &meetpb.User{Name: u.Name, Email: u.Address, EmailTrusted: u.Email != "", MayCreate: u.MayCreate, Colleague: u.Colleague, SignedInS: stored.GetSignedInS()}
 	if age := u.SignedIn.Sub(time.Unix(next.SignedInS, 0)); stored != nil && (age < 0 || age < renewInterval && proto.Equal(next, stored)) {
@@ -58,16 +57,16 @@ func (r *Users) Note(ctx context.Context, u *signin.User) error {
 }
 
 // Get returns a user, or nil.
-func (r *Users) Get(id string) *meetpb.User {
+func (r *Registry) Get(id string) *meetpb.User {
 	u, _ := r.table.Get(id)
 	return u
 }
 
 // Erase deletes a user, also from the disks. It needs a quorum.
-func (r *Users) Erase(ctx context.Context, id string) error { return r.table.CommitErase(ctx, id) }
+func (r *Registry) Erase(ctx context.Context, id string) error { return r.table.CommitErase(ctx, id) }
 
 // WithAddress returns the accounts that claim an address, in any case.
-func (r *Users) WithAddress(address string) []userRow {
+func (r *Registry) WithAddress(address string) []Row {
 	if address = strings.TrimSpace(address); address == "" {
 		return nil
 	}
@@ -76,8 +75,8 @@ func (r *Users) WithAddress(address string) []userRow {
 
 // Holder returns the ID of the user whom a trusted address names, or "". Of an account that was recreated, it returns the
 // newer one.
-func (r *Users) Holder(address string) string {
-	var best userRow
+func (r *Registry) Holder(address string) string {
+	var best Row
 	for _, row := range r.WithAddress(address) {
 		if row.Value.EmailTrusted && (best.ID == "" || row.Value.SignedInS > best.Value.SignedInS) {
 			best = row
@@ -87,15 +86,15 @@ func (r *Users) Holder(address string) string {
 }
 
 // Search returns the users with an address or ID, or else those whose name and address match a query.
-func (r *Users) Search(text string) []userRow {
+func (r *Registry) Search(text string) []Row {
 	if u := r.Get(text); u != nil {
-		return []userRow{{ID: text, Value: u}}
+		return []Row{{ID: text, Value: u}}
 	}
 	if strings.Index(text, "@") > 0 { // martin@example.org must not find a.martin@example.org
 		return r.WithAddress(text)
 	}
-	q := newUserQuery(text)
-	return slices.DeleteFunc(r.table.List(""), func(row userRow) bool {
+	q := names.NewQuery(text)
+	return slices.DeleteFunc(r.table.List(""), func(row Row) bool {
 		return !q.Matches(row.Value.Name + " " + row.Value.Email)
 	})
 }

@@ -1,4 +1,5 @@
-package meet
+// Package calendar checks a meeting's date and recurrence, and writes them as an iCalendar file (RFC 5545).
+package calendar
 
 import (
 	"errors"
@@ -9,8 +10,6 @@ import (
 
 	meetpb "maille/proto/meet"
 )
-
-// The calendar*.go files check a meeting's date and recurrence, and write them as an iCalendar file (RFC 5545).
 
 const (
 	// startLayout is that of an HTML datetime-local field. The time is local to the schedule's zone, an IANA name.
@@ -34,9 +33,9 @@ func zoneOf(s *meetpb.Schedule) (*time.Location, error) {
 	return zone, nil
 }
 
-// toStartLayout converts a start as calendars send it, with seconds or with an offset from UTC. Only startLayout is
-// stored, because v1.2.0 reads no other. Any other start is left for scheduleStart to judge.
-func toStartLayout(s *meetpb.Schedule) string {
+// NormalStart converts a start as calendars send it, with seconds or with an offset from UTC. Only startLayout is
+// stored, because v1.2.0 reads no other. Any other start is left for Start to judge.
+func NormalStart(s *meetpb.Schedule) string {
 	zone, err := zoneOf(s)
 	if err != nil {
 		return s.Start
@@ -50,8 +49,8 @@ func toStartLayout(s *meetpb.Schedule) string {
 	return s.Start
 }
 
-// scheduleStart checks a schedule, and returns its first occurrence.
-func scheduleStart(s *meetpb.Schedule, now time.Time) (time.Time, error) {
+// Start checks a schedule, and returns its first occurrence.
+func Start(s *meetpb.Schedule, now time.Time) (time.Time, error) {
 	zone, err := zoneOf(s)
 	if err != nil {
 		return time.Time{}, err
@@ -73,9 +72,9 @@ func scheduleStart(s *meetpb.Schedule, now time.Time) (time.Time, error) {
 	return start, err
 }
 
-// scheduleEndS returns a Unix time by which the last occurrence is over, or 0 for a series without an end. start is
-// from scheduleStart.
-func scheduleEndS(s *meetpb.Schedule, start time.Time) int64 {
+// EndS returns a Unix time by which the last occurrence is over, or 0 for a series without an end. start is
+// from Start.
+func EndS(s *meetpb.Schedule, start time.Time) int64 {
 	length := time.Duration(s.Minutes) * time.Minute
 	switch {
 	case s.Repeat == "":

@@ -1,4 +1,5 @@
-package meet
+// Package monthly counts meetings, participants and poor calls by month. It keeps nothing about a user or a meeting.
+package monthly
 
 import (
 	"cmp"
@@ -20,18 +21,16 @@ import (
 	sessionspb "maille/proto/sessions"
 )
 
-// monthlyCounter counts meetings, participants and poor calls by month. It keeps nothing about a user or a meeting.
-
-// monthlyKind has an entry for each month and each run of a node, so no two writers share one.
-var monthlyKind = store.Kind{
+// kind has an entry for each month and each run of a node, so no two writers share one.
+var kind = store.Kind{
 	Name: "usage counters", Prefix: "meet/usage/", MaxEntries: 200_000, MaxBytes: 16 << 20, Life: 1100 * 24 * time.Hour,
 }
 
-// UsageFlushInterval is how far a report can be behind, and how much a crash loses.
-const UsageFlushInterval = time.Minute
+// FlushInterval is how far a report can be behind, and how much a crash loses.
+const FlushInterval = time.Minute
 
-// monthlyCounter is safe for concurrent use.
-type monthlyCounter struct {
+// Counter is safe for concurrent use.
+type Counter struct {
 	table *store.Table[*adminpb.UsageMonth]
 	run   string
 
@@ -41,16 +40,16 @@ type monthlyCounter struct {
 	calls   map[*signal.Join]*sessionspb.Totals
 }
 
-// openMonthlyCounter declares the table.
-func openMonthlyCounter(s *store.Store) *monthlyCounter {
-	return &monthlyCounter{
-		table: store.NewTable[*adminpb.UsageMonth](s, monthlyKind, nil), run: rand.Text(),
+// Open declares the table.
+func Open(s *store.Store) *Counter {
+	return &Counter{
+		table: store.NewTable[*adminpb.UsageMonth](s, kind, nil), run: rand.Text(),
 		months: make(map[string]*adminpb.UsageMonth), changed: make(map[string]bool), calls: make(map[*signal.Join]*sessionspb.Totals),
 	}
 }
 
 // month must be called with mu held.
-func (c *monthlyCounter) month(at time.Time) *adminpb.UsageMonth {
+func (c *Counter) month(at time.Time) *adminpb.UsageMonth {
 	name := at.UTC().Format("2006-01")
 	c.months[name], c.changed[name] = cmp.Or(c.months[name], &adminpb.UsageMonth{Month: name}), true
 	return c.months[name]
@@ -58,7 +57,7 @@ func (c *monthlyCounter) month(at time.Time) *adminpb.UsageMonth {
 
 // Event counts what has happened in a meeting's room. moved is true for a participant who leaves for another of its
 // rooms.
-func (c *monthlyCounter) Event(e *livekit.WebhookEvent, moved bool, now time.Time) {
+func (c *Counter) Event(e *livekit.WebhookEvent, moved bool, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch e.Event {
@@ -76,7 +75,7 @@ func (c *monthlyCounter) Event(e *livekit.WebhookEvent, moved bool, now time.Tim
 }
 
 // Connection rates a call when it ends on this node.
-func (c *monthlyCounter) Connection(e connevent.Event) {
+func (c *Counter) Connection(e connevent.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch totals := c.calls[e.Join]; {
@@ -94,7 +93,7 @@ func (c *monthlyCounter) Connection(e connevent.Event) {
 }
 
 // Flush stores the counts. It needs no quorum.
-func (c *monthlyCounter) Flush() error {
+func (c *Counter) Flush() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for name := range c.changed {
@@ -110,7 +109,7 @@ func (c *monthlyCounter) Flush() error {
 var toFrench = strings.NewReplacer(",", ";", ".", ",")
 
 // Report sums the counts of all nodes.
-func (c *monthlyCounter) Report() (*adminpb.UsageResponse, error) {
+func (c *Counter) Report() (*adminpb.UsageResponse, error) {
 	if err := c.Flush(); err != nil {
 		return nil, err
 	}
