@@ -48,7 +48,7 @@ func (s *Service) serveApplications() {
 func (s *Service) application(route string, h func(*webapi.Call, *config.Scope) (any, error)) {
 	method, path, _ := strings.Cut(route, " ")
 	s.api.Handle(method+" "+applicationPath+path, s.identifyApplication, func(c *webapi.Call) (any, error) {
-		scope := s.api.Deps.Config.Current().Scopes.OfKey(c.Key)
+		scope := s.deps.Config.Current().Scopes.OfKey(c.Key)
 		if scope == nil { // a reload has just removed it
 			return nil, errScope
 		}
@@ -63,12 +63,12 @@ func (s *Service) application(route string, h func(*webapi.Call, *config.Scope) 
 
 func (s *Service) identifyApplication(c *webapi.Call) error {
 	token, _ := webapi.Bearer(c.R)
-	claims, err := s.api.Deps.Verify(token)
+	claims, err := s.deps.Verify(token)
 	// A participant's token is public.
 	if err != nil || claims.Video == nil || !claims.Video.RoomCreate || claims.Video.RoomJoin {
 		return errBadToken
 	}
-	scope := s.api.Deps.Config.Current().Scopes.OfKey(claims.Key)
+	scope := s.deps.Config.Current().Scopes.OfKey(claims.Key)
 	if scope == nil || len(scope.MeetingsFor) == 0 {
 		return errScope
 	}
@@ -116,7 +116,7 @@ func (s *Service) applicationView(m *meetpb.Meeting) map[string]any {
 		organisers = append(organisers, s.users.Get(id).GetEmail())
 	}
 	return map[string]any{
-		"id": v.ID, "url": s.api.Deps.Config.MeetingsURL() + v.Path, "title": v.Title, "access": v.Access,
+		"id": v.ID, "url": s.deps.Config.MeetingsURL() + v.Path, "title": v.Title, "access": v.Access,
 		"dial_in": v.DialIn, "created": v.Created, "expires": v.Expires, "schedule": v.Schedule,
 		"owner": s.users.Get(m.Owner).GetEmail(), "organisers": organisers, "encrypted": v.Encrypted,
 		"webinar": v.Webinar, "screen_share": v.ScreenShare, "chat_history": v.ChatHistory, "chat": v.Chat,

@@ -20,7 +20,7 @@ func TestAppointmentsExpire(t *testing.T) {
 		cfg.Meetings.PerUser = 5
 		cfg.Scopes = config.Scopes{{Name: "calendar", Keys: []string{"calendar"}, MeetingsFor: []string{"example.org"}}}
 	}, func(t *testing.T, f *fixture) {
-		f.api.Deps.Verify = func(key string) (*auth.Claims, error) {
+		f.verify = func(key string) (*auth.Claims, error) {
 			return &auth.Claims{Key: key, Video: &auth.Grants{RoomCreate: true}}, nil
 		}
 		f.visit("clerk")

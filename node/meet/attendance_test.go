@@ -15,7 +15,7 @@ func TestAttendanceListsOnlyThoseWhoWereTold(t *testing.T) {
 		m, _ := f.hostMeeting()
 		f.base += "/" + m.ID
 		attend := func(user string) (leave func()) {
-			claims, err := f.api.Deps.Keys.Verify(f.expect("", "user="+user, "POST /join", joinBody(m)).Token)
+			claims, err := f.deps.Keys.Verify(f.expect("", "user="+user, "POST /join", joinBody(m)).Token)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -14,9 +14,19 @@
 //   - streaming: the hosts' live stream
 //   - recordings and attendance: what remains of a meeting
 //
-// Two hooks are not part of the server API. Package join calls admission's CheckJoin, because the API can only remove
-// the holder of an old token after it has joined and received media. Package sip calls its AdmitCaller, because a
-// dispatch rule cannot hold one caller and admit another, and the rules' quota is far below the number of meetings.
+// build.go passes each of them what it uses of the node, and they share only the webapi.Router.
+//
+// The rest of the node calls the service through hooks that are not part of the server API, and that node/build.go
+// connects:
+//
+//   - Package join asks admission's CheckJoin, because the API can only remove the holder of an old token after it has
+//     joined and received media. Redirect sends a participant who returns to the room in which they now belong.
+//   - Package sip uses Phones to admit callers, and for their votes and calls for help. A dispatch rule cannot hold one
+//     caller and admit another, and the rules' quota is far below the number of meetings.
+//   - Package api asks CheckRoomCall, which refuses what an encrypted meeting excludes.
+//   - Packages rooms and egress ask AwaitsGroups and OutlastsEmptyRoom before they end something in an empty room, and
+//     egress asks OwnsRecording before it resumes a recording.
+//   - Package transcribe reads Describe and Votes for its documents, and package files the retention.
 //
 // This package manages the meetings themselves, for owners (owner.go, organisers.go), applications (application.go) and
 // operators (operator.go, package helpdesk). Meetings (package directory) are committed through Raft. Decisions are

@@ -56,7 +56,7 @@ func (s *Service) finishIfEmpty(id string, closed *livekit.Room, hadChat bool) {
 		return
 	}
 	if err := s.api.Decisions.Finish(m, closed.Sid, hadChat || s.polls.Held(m)); err != nil {
-		s.api.Deps.Log.Warn("the hosts' decisions stay in force after the meeting", "room", closed.Name, "err", err)
+		s.deps.Log.Warn("the hosts' decisions stay in force after the meeting", "room", closed.Name, "err", err)
 	}
 	s.api.Decisions.Release(id, m)
 }

@@ -47,7 +47,7 @@ func (e *fakeEgress) call(_ context.Context, _ string, request proto.Message) (p
 // hostMeeting creates a meeting of the user "host", which anyone with the link can enter.
 func (f *fixture) hostMeeting() (reply, *fakeEgress) {
 	egress := new(fakeEgress)
-	f.files.Recordings = recordings.New(egress.call, f.opts.Files, f.api.Deps.Faults)
+	f.files.Recordings = recordings.New(egress.call, f.opts.Files, f.deps.Faults)
 	f.opts.Recordings = func(*livekit.ListEgressRequest) *livekit.ListEgressResponse { return &egress.ListEgressResponse }
 	f.files.Egress = f.opts.Recordings
 	return f.expect("", "user=host", "POST", `{"access":"link"}`), egress
@@ -56,7 +56,7 @@ func (f *fixture) hostMeeting() (reply, *fakeEgress) {
 func (f *fixture) fetch(url, ranges string) *httptest.ResponseRecorder {
 	r, w := httptest.NewRequest("GET", url, nil), httptest.NewRecorder()
 	r.Header = http.Header{"Cookie": {"user=host"}, "Range": {ranges}}
-	f.api.Deps.HTTP.ServeHTTP(w, r)
+	f.deps.HTTP.ServeHTTP(w, r)
 	return w
 }
 
@@ -159,7 +159,7 @@ func TestMissingFileIsNotListedAsReady(t *testing.T) {
 	run(t, withProvider, func(t *testing.T, f *fixture) {
 		m, _ := f.hostMeeting()
 		f.storeFile(m, filespb.Kind_RECORDING, "mp4")
-		if err := os.RemoveAll(storage.DefaultDir(f.api.Deps.Config)); err != nil {
+		if err := os.RemoveAll(storage.DefaultDir(f.deps.Config)); err != nil {
 			t.Fatal(err)
 		}
 		f.listed(m, "missing")

@@ -43,6 +43,7 @@ type fixture struct {
 	t       *testing.T
 	base    string
 	call    api.Invoker // the server API
+	verify  func(token string) (*auth.Claims, error)
 	network *clustertest.Network
 }
 
@@ -69,6 +70,7 @@ func start(t *testing.T, node *clustertest.Node, cfg config.Config) *fixture {
 		Call: func(ctx context.Context, method string, q proto.Message) (proto.Message, error) {
 			return f.call(ctx, method, q)
 		},
+		Verify:   func(token string) (*auth.Claims, error) { return f.verify(token) },
 		Problems: func(func() []*adminpb.Problem) {}, Metrics: func(...prometheus.Collector) {},
 	}
 	stored, err := files.New(d)
@@ -95,11 +97,11 @@ func start(t *testing.T, node *clustertest.Node, cfg config.Config) *fixture {
 
 // entries counts the entries of a table.
 func (f *fixture) entries(prefix string) int {
-	usage := f.api.Deps.Store.Usage()
+	usage := f.deps.Store.Usage()
 	return usage[slices.IndexFunc(usage, func(u store.Usage) bool { return u.Prefix == prefix })].Entries
 }
 
-func (f *fixture) stop() { _, _, _ = f.Close(), f.opts.Files.Close(), f.api.Deps.Store.Close() }
+func (f *fixture) stop() { _, _, _ = f.Close(), f.opts.Files.Close(), f.deps.Store.Close() }
 
 func withProvider(cfg *config.Config) { cfg.Meetings.OIDC.Issuer = "https://id.example.org" }
 
@@ -130,7 +132,7 @@ func (f *fixture) expect(code, credential, request, body string) (out reply) {
 	} else {
 		r.Header.Set("Cookie", credential)
 	}
-	f.api.Deps.HTTP.ServeHTTP(w, r)
+	f.deps.HTTP.ServeHTTP(w, r)
 	if err := json.Unmarshal(w.Body.Bytes(), &out); err != nil && w.Code != http.StatusNoContent || out.Code != code {
 		f.t.Fatalf("%s as %.20s: %d %s, want the error %q", request, credential, w.Code, w.Body, code)
 	}

@@ -43,7 +43,7 @@ func (s *Service) requestedInvitation(c *webapi.Call) (func(*meetpb.Meeting), er
 		return nil, err
 	}
 	// A restriction that only an API call has set does not forbid the list, which v1.1.0 kept in that case.
-	configured := s.api.Deps.Config.Current().AllowedRegions(c.Room) != nil
+	configured := s.deps.Config.Current().AllowedRegions(c.Room) != nil
 	if q.Attendance != nil && *q.Attendance && configured && s.api.Restricted(c.Room) {
 		return nil, webapi.ErrRestricted
 	}

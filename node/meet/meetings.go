@@ -43,7 +43,7 @@ func guestPath(m *meetpb.Meeting) string { return HomePath + m.Id + "/" + direct
 // hostPath has the host key in the fragment, which browsers send to no server or proxy log.
 func hostPath(m *meetpb.Meeting) string { return guestPath(m) + "#host=" + directory.HostKey(m) }
 
-func (s *Service) expiry() time.Time { return time.Now().Add(time.Duration(s.cfg.ExpiryDays) * day) }
+func (s *Service) expiry() time.Time { return time.Now().Add(s.linkLife()) }
 
 // creation has the fields that every request to create a meeting takes.
 type creation struct {
@@ -101,7 +101,7 @@ func (s *Service) closeRooms(ctx context.Context, id string) bool {
 	closed := true
 	for _, room := range slices.Backward(s.api.RoomsOf(id)) { // the main room is last, because its host waits for that
 		s.chat.Erase(room)
-		_, err := api.DeleteRoom.Call(ctx, s.api.Deps.Call, &livekit.DeleteRoomRequest{Room: room})
+		_, err := api.DeleteRoom.Call(ctx, s.deps.Call, &livekit.DeleteRoomRequest{Room: room})
 		closed = closed && webapi.UnlessGone(err) == nil
 	}
 	return closed
@@ -125,7 +125,7 @@ func (s *Service) occupied(ctx context.Context, m *meetpb.Meeting, room string, 
 func (s *Service) postponeExpiry(ctx context.Context, m *meetpb.Meeting) error {
 	expiry, now := s.expiry(), time.Now()
 	overruns := func(m *meetpb.Meeting) bool { return m.AppointmentEndS != 0 && m.AppointmentEndS < now.Unix() }
-	if m.ExpiresS >= expiry.Unix() && !overruns(m) || !s.api.Deps.Raft.Quorum() {
+	if m.ExpiresS >= expiry.Unix() && !overruns(m) || !s.deps.Raft.Quorum() {
 		return nil
 	}
 	_, err := s.api.Directory.Update(ctx, m, func(m *meetpb.Meeting) {
@@ -138,7 +138,7 @@ func (s *Service) postponeExpiry(ctx context.Context, m *meetpb.Meeting) error {
 }
 
 func (s *Service) purge(now time.Time) {
-	d := &s.api.Deps
+	d := &s.deps
 	if !d.Raft.IsLeader() || s.api.Directory.Empty() {
 		return
 	}

@@ -59,7 +59,7 @@ func (s *Service) Delete(ctx context.Context, q *adminpb.MeetingRequest) (*admin
 
 // TestSignIn starts a test sign-in, or waits for its result.
 func (s *Service) TestSignIn(ctx context.Context, id string) (*adminpb.SignInTest, error) {
-	return s.api.Checker.SignIn.Test(ctx, id, s.api.Deps.Config.MeetingsURL())
+	return s.api.Checker.SignIn.Test(ctx, id, s.deps.Config.MeetingsURL())
 }
 
 // Usage returns the use of the service by month.
@@ -81,9 +81,9 @@ func forOperator(err error) error {
 
 func (s *Service) withLinks(m *meetpb.Meeting) *adminpb.Meeting {
 	out := s.desk.Describe(m)
-	out.GuestLink = s.api.Deps.Config.MeetingsURL() + guestPath(m)
+	out.GuestLink = s.deps.Config.MeetingsURL() + guestPath(m)
 	if m.Owner == "" {
-		out.HostLink = s.api.Deps.Config.MeetingsURL() + hostPath(m)
+		out.HostLink = s.deps.Config.MeetingsURL() + hostPath(m)
 	}
 	if s.admission.TakesCalls(m) {
 		out.DialInNumber, out.Pin = s.cfg.DialInNumber, directory.PIN(m)

@@ -17,7 +17,7 @@ func (f *fixture) visit(names ...string) {
 	for _, name := range names {
 		r := httptest.NewRequest("GET", "/m/api/session", nil)
 		r.Header.Set("Cookie", "user="+name)
-		f.api.Deps.HTTP.ServeHTTP(httptest.NewRecorder(), r)
+		f.deps.HTTP.ServeHTTP(httptest.NewRecorder(), r)
 	}
 }
 
@@ -95,7 +95,7 @@ func TestApplicationAPI(t *testing.T) {
 		withProvider(cfg)
 		cfg.Scopes = config.Scopes{{Name: "calendar", Keys: []string{"calendar"}, MeetingsFor: []string{"example.org"}}, {Name: "other", Keys: []string{"other"}, MeetingsFor: []string{"*"}}}
 	}, func(t *testing.T, f *fixture) {
-		f.api.Deps.Verify = func(token string) (*auth.Claims, error) {
+		f.verify = func(token string) (*auth.Claims, error) {
 			key, joins := strings.CutSuffix(token, " participant")
 			return &auth.Claims{Key: key, Video: &auth.Grants{RoomCreate: true, RoomJoin: joins}}, nil
 		}

@@ -37,7 +37,7 @@ func (s *Service) mayCreate(c *webapi.Call) bool {
 // session describes the caller, and what the service offers.
 func (s *Service) session(c *webapi.Call) (any, error) {
 	var provider, user map[string]string
-	cfg, unverified := s.api.Deps.Config.Current().Meetings, false
+	cfg, unverified := s.deps.Config.Current().Meetings, false
 	if cfg.OIDC.Issuer != "" {
 		provider = map[string]string{"name": cfg.OIDC.Name}
 	}
@@ -54,7 +54,7 @@ func (s *Service) session(c *webapi.Call) (any, error) {
 		"provider": provider, "user": user, "may_create": s.mayCreate(c), "subtitles": subtitles, "minutes": minutes,
 		"unverified": unverified, "brand": brand.ViewOf(cfg.Brand), "speech": abilities,
 	}
-	if limit := s.api.Deps.Config.Current().ChatFileBytes(); limit > 0 {
+	if limit := s.deps.Config.Current().ChatFileBytes(); limit > 0 {
 		session["chat_file_bytes"] = limit
 	}
 	return session, nil
@@ -62,11 +62,11 @@ func (s *Service) session(c *webapi.Call) (any, error) {
 
 // noteUser runs whenever a page loads, which includes the end of a sign-in.
 func (s *Service) noteUser(c *webapi.Call, u *signin.User) {
-	if !s.api.Deps.Raft.Quorum() {
+	if !s.deps.Raft.Quorum() {
 		return
 	}
 	if err := s.users.Note(c.Ctx, u); err != nil {
-		s.api.Deps.Log.Info("a user cannot be found by name or address until their next visit", "err", err)
+		s.deps.Log.Info("a user cannot be found by name or address until their next visit", "err", err)
 	}
 }
 

@@ -12,19 +12,15 @@ import (
 	"maille/node/meet/admission"
 	"maille/node/meet/attachments"
 	"maille/node/meet/attendance"
-	"maille/node/meet/brand"
 	"maille/node/meet/chat"
 	"maille/node/meet/controls"
 	"maille/node/meet/council"
-	"maille/node/meet/credentials"
-	"maille/node/meet/decisions"
 	"maille/node/meet/directory"
 	"maille/node/meet/groups"
 	"maille/node/meet/helpdesk"
 	"maille/node/meet/monthly"
 	"maille/node/meet/polls"
 	"maille/node/meet/recordings"
-	"maille/node/meet/signin"
 	"maille/node/meet/streaming"
 	"maille/node/meet/users"
 	"maille/node/meet/webapi"
@@ -32,7 +28,6 @@ import (
 	"maille/node/transcribe"
 	"maille/node/transcribe/document"
 	"maille/node/web"
-	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
 )
 
@@ -60,6 +55,7 @@ type Options struct {
 
 // Service is the meeting service of one node. It connects the parts, and manages the meetings themselves.
 type Service struct {
+	deps  feature.Deps
 	api   *webapi.Router
 	cfg   config.Meetings
 	opts  Options
@@ -82,80 +78,6 @@ type Service struct {
 	ctx     context.Context // canceled by Close
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
-}
-
-// New registers the service. Where it is off, the node has no pages, but still enforces the hosts' decisions on the
-// participants that other nodes send to it.
-func New(d feature.Deps, o Options) *Service {
-	s := &Service{cfg: d.Config.Meetings, opts: o, usage: monthly.Open(d.Store), started: time.Now()}
-	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.users = users.Open(d.Store, time.Duration(s.cfg.ExpiryDays)*day)
-	s.api = newRouter(d, func() bool { return o.CatchUp(s.ctx) }, o.Audit)
-	s.api.Directory.KeepWhile(s.hasRecords)
-
-	s.api.Fits = o.Fits
-	rooms := webapi.Rooms{Call: d.Call, Faults: d.Faults, AutoCreates: o.AutoCreates}
-	s.groups, s.councils = groups.New(s.api, rooms, s.users), council.New(s.api, rooms, s.users)
-	s.polls, s.streams = polls.New(s.api, rooms, s.councils), streaming.New(s.api, rooms)
-	s.api.ConfirmUpgrades()
-	s.chat, s.attendance = chat.New(s.api, rooms), attendance.New(s.api, rooms)
-	s.attachments = attachments.New(s.api)
-	s.controls = controls.New(s.api, controls.Options{
-		Rooms: rooms, Transcriber: o.Transcriber, Close: s.closeRooms, Move: s.groups.Move, Occupied: s.occupied,
-	})
-	s.admission = admission.New(s.ctx, s.api, admission.Options{Rooms: rooms, Joining: s.controls.Watch})
-	s.files = &recordings.Routes{
-		API: s.api, Recordings: recordings.New(d.Call, o.Files, d.Faults), Files: o.Files, Transcriber: o.Transcriber,
-		Egress: o.Recordings, HasAttendance: s.attendance.Exists,
-	}
-	s.files.Open()
-	s.desk = &helpdesk.Desk{
-		Directory: s.api.Directory, Users: s.users, SignIn: s.api.Checker.SignIn, History: o.History, Files: o.Files,
-		Attendance: s.attendance, Groups: s.groups, Polls: s.polls, Councils: s.councils,
-		Call: d.Call, Delete: s.remove,
-	}
-
-	o.Files.Manage(files.Manager{Retention: s.files.Retention, Deleted: s.files.Deleted, CatchUp: o.CatchUp})
-	d.Events.Subscribe(s.observe)
-	d.Events.SubscribeDepartures(s.observeDeparture)
-	d.Events.SubscribeChat(s.chat.Record)
-	d.Events.SubscribeConnections(s.observeConnection)
-	d.Metrics(s.api.Metrics)
-	if s.cfg.On() {
-		s.serve()
-	}
-	return s
-}
-
-func newRouter(d feature.Deps, catchUp func() bool, audit func(api.Call)) *webapi.Router {
-	rt := &webapi.Router{
-		Deps: d, Directory: directory.Open(d.Store), Decisions: decisions.Open(d.Store, d.Cluster.AgreedNow),
-		Metrics: webapi.NewMetrics(), CatchUp: catchUp, AuditLog: audit,
-	}
-	signIn, sessionLife := signin.New(d, rt.Origin), time.Duration(d.Config.Meetings.OIDC.SessionS)*time.Second
-	rt.Checker = credentials.Checker{SignIn: signIn, UserPassLife: min(credentials.PassLife, sessionLife)}
-	rt.User, rt.Limits = signIn.User, webapi.NewLimits(d.Cluster.Now, rt.Metrics)
-	return rt
-}
-
-func (s *Service) serve() {
-	s.api.Deps.HTTP.HandleFunc("OPTIONS "+webapi.MeetingsPath+"/", webapi.AllowBearer)
-	ServePages(s.api.Deps.HTTP, web.Page(s.opts.Regions, Bundle))
-	s.serveOwners()
-	s.serveApplications()
-	s.admission.Serve()
-	s.controls.Serve()
-	s.chat.Serve()
-	s.attachments.Serve()
-	s.files.Serve()
-	s.attendance.Serve()
-	s.groups.Serve()
-	s.polls.Serve()
-	s.councils.Serve()
-	s.streams.Serve()
-	current := func() config.Brand { return s.api.Deps.Config.Current().Meetings.Brand }
-	brand.Serve(s.api.Deps.HTTP, current)
-	s.api.Deps.Problems(func() []*adminpb.Problem { return brand.Problems(s.api.Deps.Config.Name, current()) })
 }
 
 // Admission returns the part that joins ask.
@@ -194,7 +116,7 @@ func (s *Service) Describe(room string, started time.Time) document.Meeting {
 
 // Start starts the background work.
 func (s *Service) Start() {
-	s.api.Deps.Faults.Loop(s.ctx, &s.wg, "meeting controls", func() { s.controls.Enforce(s.ctx, &s.wg) })
+	s.deps.Faults.Loop(s.ctx, &s.wg, "meeting controls", func() { s.controls.Enforce(s.ctx, &s.wg) })
 	s.polls.Start(s.ctx, &s.wg)
 	s.repeat("chat expiry", chat.SweepInterval, func(time.Time) { s.chat.Sweep() })
 	s.repeat("attachment expiry", attachments.SweepInterval, func(time.Time) { s.attachments.Sweep() })
@@ -206,7 +128,7 @@ func (s *Service) Start() {
 }
 
 func (s *Service) repeat(name string, interval time.Duration, fn func(now time.Time)) {
-	s.api.Deps.Faults.Loop(s.ctx, &s.wg, name, func() {
+	s.deps.Faults.Loop(s.ctx, &s.wg, name, func() {
 		tick := time.NewTicker(interval)
 		defer tick.Stop()
 		for {

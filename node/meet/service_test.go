@@ -25,7 +25,7 @@ func joinBody(m reply) string { return fmt.Sprintf(`{"link":%q,"name":"ann"}`, p
 
 func TestSignedInUsers(t *testing.T) {
 	run(t, withProvider, func(t *testing.T, f *fixture) {
-		f.cfg.PerUser, f.api.Deps.Config.Meetings.DialInNumber = 1, "+33199001234"
+		f.cfg.PerUser, f.deps.Config.Meetings.DialInNumber = 1, "+33199001234"
 		f.expect("sign_in_required", "", "POST", "")
 		f.expect("forbidden", "user=visitor", "POST", "")
 		m := f.expect("", "user=ann", "POST", `{"access":"signed_in"}`)
@@ -43,7 +43,7 @@ func TestSignedInUsers(t *testing.T) {
 		f.expect("forbidden", "user=bob", "DELETE /"+m.ID, joinBody(m))
 		bob := f.expect("", "user=bob", join, joinBody(m))
 		again := f.expect("", "Bearer "+bob.Pass, join, `{"name":"ann","tab":"2"}`)
-		claims, err := f.api.Deps.Keys.Verify(again.Token)
+		claims, err := f.deps.Keys.Verify(again.Token)
 		if err != nil || claims.Name != "bob" || claims.Attributes[livekit.GuestAttribute] != "" ||
 			again.Role != rights.User || again.Identity == bob.Identity {
 			t.Errorf("a user's second tab: %+v, %v", claims, err)

@@ -86,7 +86,7 @@ func TestRestoreCanEndSignInsAndShares(t *testing.T) {
 			Key: "signin/id-host/0946684800a", Value: hash, Version: 1,
 			ExpiresMs: now.Add(time.Hour).UnixMilli(),
 		}
-		saved := f.api.Deps.Store.Snapshot().WithEntries([]*meshpb.Entry{session})
+		saved := f.deps.Store.Snapshot().WithEntries([]*meshpb.Entry{session})
 		if got := RevivedBy(saved, now); got != (Revived{1, 1, 1, 1}) {
 			t.Errorf("the snapshot revives %+v", got)
 		}
@@ -95,7 +95,7 @@ func TestRestoreCanEndSignInsAndShares(t *testing.T) {
 			t.Errorf("with both flags, it revives %+v", got)
 		}
 		for e := range ended.Entries() {
-			f.api.Deps.Store.Learn(e)
+			f.deps.Store.Learn(e)
 		}
 		if s := f.api.Checker.SignIn; !s.Ended("id-host/0946684800a") || !s.Ended("id-other/0946684800b") ||
 			s.Ended("id-host/0946684900c") {

@@ -82,7 +82,7 @@ func TestYear(t *testing.T) {
 			runtime.ReadMemStats(&memory)
 			t.Logf("hour %d: %d MiB of heap", hour+1, memory.HeapAlloc>>20)
 		}
-		for _, u := range o.api.Deps.Store.Usage() {
+		for _, u := range o.deps.Store.Usage() {
 			share := o.peaks[u.Prefix] * allShards / float64(shards)
 			t.Logf("%-24s %7d entries, %3d MiB, at most %2.0f%% of the quota", u.Name, u.Entries, u.Bytes>>20, 100*share)
 			if share > quotaShare {
@@ -90,7 +90,7 @@ func TestYear(t *testing.T) {
 			}
 		}
 		if *yearSnapshot != "" {
-			o.must(os.WriteFile(*yearSnapshot, o.api.Deps.Store.Snapshot().Encode(), 0o600))
+			o.must(os.WriteFile(*yearSnapshot, o.deps.Store.Snapshot().Encode(), 0o600))
 		}
 	})
 }
@@ -126,7 +126,7 @@ func (o *organisation) age(t *testing.T, cfg config.Config, shards int) {
 		}
 		time.Sleep(90 * time.Second) // the store and the files expire
 		found, _ := filepath.Glob(filepath.Join(storage.DefaultDir(cfg), "*/*/*"))
-		stored, onDisk = append(stored, len(o.api.Deps.Store.Snapshot().Encode())), append(onDisk, len(found))
+		stored, onDisk = append(stored, len(o.deps.Store.Snapshot().Encode())), append(onDisk, len(found))
 		if d%91 == 0 || d == level || d == last {
 			t.Logf("day %3d: %d MiB in the store, %d files (scaled to all users)", d, stored[d]*allShards/shards>>20, onDisk[d]*allShards/shards)
 		}
@@ -143,7 +143,7 @@ func (o *organisation) age(t *testing.T, cfg config.Config, shards int) {
 
 // replicate copies the state of the first shards to the others, and gives every user an entry the size of a sign-in session.
 func (o *organisation) replicate(sampled, shards int) {
-	sample, standing := o.api.Deps.Store.Snapshot(), o.standing
+	sample, standing := o.deps.Store.Snapshot(), o.standing
 	for first := 0; first < shards; first += sampled {
 		write := new(meshpb.WriteEntries)
 		shift := func(id string) string {
@@ -263,7 +263,7 @@ func (o *organisation) busyHour(count int) {
 }
 
 func (o *organisation) measure() {
-	for _, u := range o.api.Deps.Store.Usage() {
+	for _, u := range o.deps.Store.Usage() {
 		share := float64(u.Bytes) / float64(u.MaxBytes)
 		if u.Prefix != "meet/shard/" { // the number of shards is fixed
 			share = max(share, float64(u.Entries)/float64(u.MaxEntries))

@@ -72,11 +72,11 @@ func (s *Service) CheckJoin(j *signal.Join) error {
 	proof.Resuming = false
 	if decide(proof) == rights.Admitted && decide(c.Proof) != rights.Admitted {
 		if err := s.api.Decisions.NotePresence(c.Controls, seat.Attendee); err != nil {
-			s.api.Deps.Log.Warn("a participant of a locked meeting cannot rejoin", "room", j.Room, "err", err)
+			s.opts.Log.Warn("a participant of a locked meeting cannot rejoin", "room", j.Room, "err", err)
 		}
 	}
 	if since := c.Controls.AdmittedSince(c.Standing, c.Proof, s.api.Now()); since != 0 && !j.Reconnect {
-		j.Admitted = s.api.Deps.Cluster.Now().Add(-max(0, s.api.Now().Sub(time.UnixMilli(since))))
+		j.Admitted = s.opts.Now().Add(-max(0, s.api.Now().Sub(time.UnixMilli(since))))
 	}
 	j.Claims = j.Claims.Clone()
 	credentials.Grant(j.Claims, c.Controls, c.Standing)

@@ -169,11 +169,10 @@ func (s *Service) prepareRoom(c *webapi.Call) error {
 
 // sign uses an API key of the room's own scope if there is one, and otherwise a key without a scope.
 func (s *Service) sign(claims *auth.Claims) (string, error) {
-	d := &s.api.Deps
-	scopes, keys := d.Config.Current().Scopes, d.Keys.ValidKeys()
+	scopes, keys := s.opts.Config.Current().Scopes, s.opts.Keys.ValidKeys()
 	for _, scope := range []*config.Scope{scopes.OfRoom(claims.Video.Room), nil} {
 		if i := slices.IndexFunc(keys, func(key string) bool { return scopes.OfKey(key) == scope }); i >= 0 {
-			return d.Keys.Mint(keys[i], claims, tokenLife)
+			return s.opts.Keys.Mint(keys[i], claims, tokenLife)
 		}
 	}
 	return "", errors.New(

@@ -17,13 +17,13 @@ const mutedEntryAbove = 30
 // TakesCalls is false for a meeting of signed-in users, because a PIN proves nothing about the caller, and for an
 // encrypted one.
 func (s *Service) TakesCalls(m *meetpb.Meeting) bool {
-	return s.api.Deps.Config.Meetings.DialInNumber != "" && m.Access != meetpb.Access_SIGNED_IN &&
+	return s.opts.Config.Meetings.DialInNumber != "" && m.Access != meetpb.Access_SIGNED_IN &&
 		!directory.Encrypted(m.Id)
 }
 
 // DialIn implements sip.Meetings.
 func (s *Service) DialIn() (number string, pinLength int) {
-	if cfg := &s.api.Deps.Config.Meetings; cfg.On() {
+	if cfg := &s.opts.Config.Meetings; cfg.On() {
 		return cfg.DialInNumber, directory.PINLength
 	}
 	return "", 0

@@ -9,12 +9,24 @@ package admission
 
 import (
 	"context"
+	"log/slog"
+	"time"
 
+	"maille/node/auth"
+	"maille/node/config"
 	"maille/node/meet/webapi"
+	"maille/node/store"
 )
 
 // Options holds what admission needs from the rest of the node.
 type Options struct {
+	Config *config.Config
+	Log    *slog.Logger
+	Store  *store.Store
+	// Now returns this node's time.
+	Now func() time.Time
+	// Keys signs the tokens.
+	Keys  *auth.Verifier
 	Rooms webapi.Rooms
 	// Joining is called with a room of a meeting in which this node is about to have a participant.
 	Joining func(room string)
@@ -31,7 +43,7 @@ type Service struct {
 
 // New returns a Service whose background requests end with ctx.
 func New(ctx context.Context, rt *webapi.Router, o Options) *Service {
-	return &Service{api: rt, opts: o, waiting: openWaitingRooms(rt.Deps.Store), ctx: ctx}
+	return &Service{api: rt, opts: o, waiting: openWaitingRooms(o.Store), ctx: ctx}
 }
 
 // Serve registers the routes.

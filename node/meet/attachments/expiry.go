@@ -43,7 +43,7 @@ func expired(a *meetpb.Attachment, idle time.Duration, now time.Time) bool {
 
 func (s *Service) openRooms(meeting string) (sids []string) {
 	for _, name := range s.api.RoomsOf(meeting) {
-		if room := s.api.Deps.Raft.State().Room(name); room != nil {
+		if room := s.opts.Raft.State().Room(name); room != nil {
 			sids = append(sids, room.Sid)
 		}
 	}
@@ -56,7 +56,7 @@ func (s *Service) Sweep() {
 	s.surveys.forget()
 	lapsed, now := make(map[string]bool), s.api.Now()
 	for _, id := range s.disk.meetingIDs() {
-		m := meetingState{s.api.Directory.Get(id), s.openRooms(id), s.api.Deps.Raft.Quorum()}
+		m := meetingState{s.api.Directory.Get(id), s.openRooms(id), s.opts.Raft.Quorum()}
 		s.logFailure(s.disk.drop(id, func(r *replica) bool {
 			if m.outlived(r.Attachment) {
 				lapsed[r.Id] = true

@@ -14,7 +14,7 @@ import (
 // This file answers the calls of peers.go. The calling node has checked the participant's rights.
 
 func (s *Service) servePeers() {
-	c := s.api.Deps.Cluster
+	c := s.opts.Cluster
 	listMethod.Serve(c, func(_ context.Context, _ cluster.Scope, q *chunk) (*meetpb.AttachmentList, error) {
 		return &meetpb.AttachmentList{Attachments: s.disk.list(q.Meeting)}, nil
 	})
@@ -35,7 +35,7 @@ func (s *Service) servePeers() {
 // reserve returns cluster.ErrAbsent if this node must not store the attachment.
 func (s *Service) reserve(a *meetpb.Attachment) (*replica, error) {
 	switch {
-	case s.fileLimit() == 0 || !allows(a, s.api.Deps.Config.Region):
+	case s.fileLimit() == 0 || !allows(a, s.opts.Config.Region):
 		return nil, cluster.ErrAbsent
 	case !validID(a.Id) || a.Size <= 0 || a.Size > uploaderSizeLimit:
 		return nil, status.Error(codes.InvalidArgument, "not an attachment")
@@ -50,8 +50,8 @@ func (s *Service) asNoSpace(err error) error {
 		return err
 	}
 	s.metrics.count(eventDiskError)
-	if s.diskWarnings.Take(s.api.Deps.Cluster.Now()) {
-		s.api.Deps.Log.Warn("cannot store a file of the chat in data_dir", "err", err)
+	if s.diskWarnings.Take(s.opts.Cluster.Now()) {
+		s.opts.Log.Warn("cannot store a file of the chat in data_dir", "err", err)
 	}
 	return errNoSpace
 }
@@ -61,7 +61,7 @@ func (s *Service) answerRead(ctx context.Context, _ cluster.Scope, q *chunk) (*c
 		return nil, status.Error(codes.InvalidArgument, "invalid range")
 	}
 	a := s.disk.get(q.Meeting, q.Id)
-	if allows(a, q.Region) && !s.api.Deps.Cluster.AdmitAnswer(ctx, a.GetRegions()) {
+	if allows(a, q.Region) && !s.opts.Cluster.AdmitAnswer(ctx, a.GetRegions()) {
 		return nil, cluster.ErrOutsideRegions
 	}
 	data, err := s.disk.read(q.Meeting, q.Id, q.Offset, q.Length)

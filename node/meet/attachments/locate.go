@@ -52,7 +52,7 @@ func failureOf(v *survey, id string, needed int64) error {
 // onAll calls fn concurrently for all holders, and succeeds if one of the calls does.
 func (s *Service) onAll(holders []holder, fn func(node string) error) error {
 	errs := slices.Repeat([]error{fault.ErrPanic}, len(holders))
-	s.api.Deps.Faults.Unit(fault.APICall, nil).Each(len(errs), len(errs), func(i int) { errs[i] = fn(holders[i].node) })
+	s.opts.Faults.Unit(fault.APICall, nil).Each(len(errs), len(errs), func(i int) { errs[i] = fn(holders[i].node) })
 	switch {
 	case slices.Contains(errs, nil):
 		return nil

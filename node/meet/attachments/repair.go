@@ -26,7 +26,7 @@ func (s *Service) Repair(ctx context.Context) {
 			}
 		}
 		for _, a := range own {
-			if v.onlyCopyIsOn(s.api.Deps.Cluster.Self(), a.Id) {
+			if v.onlyCopyIsOn(s.opts.Cluster.Self(), a.Id) {
 				s.copyToAnother(ctx, a, v)
 			}
 		}

@@ -12,13 +12,17 @@ package attachments
 
 import (
 	"context"
+	"log/slog"
 	"net/http"
 	"path/filepath"
 	"strconv"
 	"time"
 
 	"maille/mesh/filesystem"
+	"maille/node/cluster"
+	"maille/node/config"
 	"maille/node/meet/webapi"
+	"maille/relay/fault"
 	"maille/relay/leaky"
 )
 
@@ -39,9 +43,19 @@ var (
 	errGone = webapi.Fail(http.StatusGone, "attachment_gone", "this file was deleted or lost; it must be sent again")
 )
 
+// Options holds what the package needs from the node.
+type Options struct {
+	Config  *config.Config
+	Log     *slog.Logger
+	Faults  *fault.Monitor
+	Cluster *cluster.Cluster
+	Raft    cluster.Log
+}
+
 // Service is safe for concurrent use.
 type Service struct {
 	api          *webapi.Router
+	opts         Options
 	disk         *disk
 	peers        *peers
 	surveys      surveys
@@ -53,18 +67,19 @@ type Service struct {
 }
 
 // New deletes what an earlier process has left, and registers the calls between nodes.
-func New(rt *webapi.Router) *Service {
-	d := &rt.Deps
-	s := &Service{api: rt, disk: newDisk(filepath.Join(d.Config.DataDir, dirName), filesystem.Free)}
-	s.downloads.Rate, s.downloads.Burst = downloadRateOf(d.Config.BandwidthMbit), webapi.ChunkLimit
+func New(rt *webapi.Router, o Options) *Service {
+	s := &Service{api: rt, opts: o, disk: newDisk(filepath.Join(o.Config.DataDir, dirName), filesystem.Free)}
+	s.downloads.Rate, s.downloads.Burst = downloadRateOf(o.Config.BandwidthMbit), webapi.ChunkLimit
 	s.diskWarnings = leaky.Every(time.Minute)
 	s.metrics = NewMetrics(s.disk.usedBytes.Load)
-	s.peers = &peers{cluster: d.Cluster, region: d.Config.Region, metrics: s.metrics}
+	s.peers = &peers{cluster: o.Cluster, region: o.Config.Region, metrics: s.metrics}
 	s.Erase()
 	s.servePeers()
-	d.Metrics(s.metrics)
 	return s
 }
+
+// Metrics returns the collector that the caller must register.
+func (s *Service) Metrics() *Metrics { return s.metrics }
 
 // Serve registers the routes.
 func (s *Service) Serve() {
@@ -80,12 +95,12 @@ func (s *Service) Erase() { s.logFailure(s.disk.erase()) }
 func (s *Service) logFailure(err error) {
 	if err != nil {
 		s.metrics.count(eventDiskError)
-		s.api.Deps.Log.Warn("cannot delete the chat's files from data_dir", "err", err)
+		s.opts.Log.Warn("cannot delete the chat's files from data_dir", "err", err)
 	}
 }
 
 // fileLimit is the operator's limit in bytes, or 0 if attachments are off.
-func (s *Service) fileLimit() int64 { return s.api.Deps.Config.Current().ChatFileBytes() }
+func (s *Service) fileLimit() int64 { return s.opts.Config.Current().ChatFileBytes() }
 
 func (s *Service) route(h webapi.Handler) webapi.Handler {
 	return func(c *webapi.Call) (any, error) {

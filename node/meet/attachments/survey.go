@@ -150,11 +150,11 @@ func (s *Service) newSurvey(ctx context.Context, meeting string) (*survey, error
 func (s *Service) ask(ctx context.Context, meeting string, v *survey) {
 	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
-	d, nodes := &s.api.Deps, s.eligibleNodes(meeting)
+	o, nodes := &s.opts, s.eligibleNodes(meeting)
 	var mu sync.Mutex // guards v
-	d.Faults.Unit(fault.APICall, nil).Each(len(nodes), len(nodes), func(i int) {
+	o.Faults.Unit(fault.APICall, nil).Each(len(nodes), len(nodes), func(i int) {
 		list, err := call(ctx, s.peers, listMethod, nodes[i], &chunk{Meeting: meeting})
-		lost := d.Raft.Quorum() && d.Cluster.Health(nodes[i]).DownFor(lossTimeout, time.Now())
+		lost := o.Raft.Quorum() && o.Cluster.Health(nodes[i]).DownFor(lossTimeout, time.Now())
 		mu.Lock()
 		defer mu.Unlock()
 		if err == nil {
@@ -167,12 +167,12 @@ func (s *Service) ask(ctx context.Context, meeting string, v *survey) {
 
 // eligibleNodes returns the nodes in a meeting's regions. Raft still lists a partitioned node that gossip has dropped.
 func (s *Service) eligibleNodes(meeting string) (nodes []string) {
-	d := &s.api.Deps
-	regions := map[string]string{d.Cluster.Self(): d.Config.Region}
-	for n := range d.Raft.State().Nodes() {
+	o := &s.opts
+	regions := map[string]string{o.Cluster.Self(): o.Config.Region}
+	for n := range o.Raft.State().Nodes() {
 		regions[n.Name] = n.Region
 	}
-	for _, n := range d.Cluster.Members().Nodes {
+	for _, n := range o.Cluster.Members().Nodes {
 		regions[n.Name] = n.Region
 	}
 	for node, region := range regions {

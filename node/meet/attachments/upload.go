@@ -35,7 +35,7 @@ func (s *Service) create(c *webapi.Call) (any, error) {
 		return nil, webapi.Invalid("size must be a positive number of bytes")
 	case a.Size > s.fileLimit()+tagSize:
 		return nil, errTooLarge
-	case len(a.Rooms) == 0 && s.api.Deps.Raft.Quorum():
+	case len(a.Rooms) == 0 && s.opts.Raft.Quorum():
 		return nil, webapi.ErrNotStarted
 	case !anyRegion:
 		return nil, webapi.ErrRestricted
@@ -75,7 +75,7 @@ func (s *Service) place(ctx context.Context, a *meetpb.Attachment, v *survey) er
 
 // candidates orders the nodes for a new copy: this one, then the nearest, and last those that are about to restart.
 func (s *Service) candidates(v *survey) []string {
-	c := s.api.Deps.Cluster
+	c := s.opts.Cluster
 	rank := func(node string) int {
 		switch n, _ := c.Members().Node(node); {
 		case n.State != view.Serving:

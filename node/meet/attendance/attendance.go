@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -38,9 +39,20 @@ const (
 // visitRow is keyed by the meeting and the session's sid.
 type visitRow = store.Row[*meetpb.Visit]
 
+// Options holds what the package needs from the node.
+type Options struct {
+	Log   *slog.Logger
+	Store *store.Store
+	// Now returns this node's time.
+	Now func() time.Time
+	// Retention is how long a list is kept.
+	Retention time.Duration
+}
+
 // Service is safe for concurrent use.
 type Service struct {
 	api        *webapi.Router
+	opts       Options
 	rooms      webapi.Rooms
 	visits     *store.Table[*meetpb.Visit]
 	heartbeats *store.Table[*meetpb.Heartbeat]
@@ -49,13 +61,13 @@ type Service struct {
 }
 
 // New declares the tables.
-func New(rt *webapi.Router, rooms webapi.Rooms) *Service {
+func New(rt *webapi.Router, rooms webapi.Rooms, o Options) *Service {
 	byMeeting := func(v *meetpb.Visit) []string { return []string{v.Meeting} }
 	return &Service{
-		api: rt, rooms: rooms, run: rand.Text(),
+		api: rt, opts: o, rooms: rooms, run: rand.Text(),
 		renames:    leaky.Keyed{Rate: renameRate, Burst: renameBurst, MaxKeys: webapi.LimiterSize},
-		visits:     store.NewTable(rt.Deps.Store, visitKind, byMeeting),
-		heartbeats: store.NewTable[*meetpb.Heartbeat](rt.Deps.Store, heartbeatKind, nil),
+		visits:     store.NewTable(o.Store, visitKind, byMeeting),
+		heartbeats: store.NewTable[*meetpb.Heartbeat](o.Store, heartbeatKind, nil),
 	}
 }
 
@@ -67,10 +79,6 @@ func (s *Service) Serve() {
 		s.Erase(c.Meeting.Id)
 		return nil, nil
 	})
-}
-
-func (s *Service) retention() time.Duration {
-	return time.Duration(s.api.Deps.Config.Meetings.RecordingRetentionDays) * day
 }
 
 // Exists reports whether a meeting has a list.
@@ -96,8 +104,8 @@ func (s *Service) Note(id string, p *livekit.ParticipantInfo, leftS int64) {
 	if !known && s.visits.Count(id) >= visitLimit {
 		key, visit = id+gapKey, new(meetpb.Visit)
 	}
-	if err := s.visits.PutFor(key, visit, s.retention()); err != nil {
-		s.api.Deps.Log.Warn("a participant is missing from an attendance list", "meeting", id, "err", err)
+	if err := s.visits.PutFor(key, visit, s.opts.Retention); err != nil {
+		s.opts.Log.Warn("a participant is missing from an attendance list", "meeting", id, "err", err)
 	}
 }
 
@@ -143,7 +151,7 @@ func (s *Service) erase(rows []visitRow) {
 		s.visits.Delete(row.ID)
 	}
 	if len(rows) > 0 {
-		s.api.Deps.Store.Scrub()
+		s.opts.Store.Scrub()
 	}
 }
 

@@ -43,7 +43,7 @@ func (s *Service) Beat(id, room string, local []webapi.Occupant) error {
 	case len(next.Sids) == 0:
 		s.heartbeats.Delete(key)
 	case age >= heartbeatInterval, age >= changeInterval && !slices.Equal(next.Sids, last.GetSids()):
-		return s.heartbeats.PutFor(key, next, s.retention())
+		return s.heartbeats.PutFor(key, next, s.opts.Retention)
 	}
 	return nil
 }

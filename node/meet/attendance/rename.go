@@ -94,7 +94,7 @@ func (s *Service) countRename(p webapi.Occupant, name string) error {
 		return nil
 	}
 	seat, _ := credentials.SeatOf(p.Attributes)
-	allowed := s.renames.Take(string(seat.Attendee), s.api.Deps.Cluster.Now())
+	allowed := s.renames.Take(string(seat.Attendee), s.opts.Now())
 	if !allowed {
 		s.api.Metrics.Count(webapi.EventRateLimited)
 		return errRenamedOften

@@ -47,12 +47,12 @@ func (s *Service) list(c *webapi.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.Meeting == nil && len(stays) > 0 && s.api.Allows(c.Here, s.api.Deps.Config.Region) {
+	if c.Meeting == nil && len(stays) > 0 && s.api.Allows(c.Here, s.opts.Config.Region) {
 		s.markRoom(c.Here)
 	}
 	messages, deleted := []*meetpb.ChatMessage{}, []deletion{}
 	// The entries of an earlier room may not have been swept yet.
-	openedMs := s.api.Deps.Raft.State().Room(c.Here).GetCreatedMs()
+	openedMs := s.opts.Raft.State().Room(c.Here).GetCreatedMs()
 	stays = slices.DeleteFunc(stays, func(stay *meetpb.Stay) bool { return stay.LeftMs < openedMs })
 	reader := disclosure.Recipient{Admitted: c.Controls.ChatPeriods(c.Standing, stays)}
 	for _, row := range slices.Backward(s.messages(c.Here, m)) {
@@ -78,7 +78,7 @@ func (s *Service) markRoom(room string) {
 
 // tableFor returns the table and the prefix of the key for a new copy of a message.
 func (s *Service) tableFor(room string) (_ *messageTable, prefix string, _ error) {
-	if !s.api.Allows(room, s.api.Deps.Config.Region) {
+	if !s.api.Allows(room, s.opts.Config.Region) {
 		return nil, "", webapi.ErrRestricted
 	}
 	m := s.meetingOf(room)

@@ -15,6 +15,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/emptypb"
 
+	"maille/node/cluster"
+	"maille/node/config"
 	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
 	"maille/node/meet/webapi"
@@ -54,9 +56,18 @@ var (
 
 type messageTable = store.Table[*meetpb.ChatMessage]
 
+// Options holds what the package needs from the node.
+type Options struct {
+	Config  *config.Config
+	Cluster *cluster.Cluster
+	Raft    cluster.Log
+	Store   *store.Store
+}
+
 // Service is safe for concurrent use.
 type Service struct {
 	api                 *webapi.Router
+	opts                Options
 	rooms               webapi.Rooms
 	inMeetings, inRooms *messageTable
 	stays               *store.Table[*meetpb.Stay]
@@ -66,9 +77,9 @@ type Service struct {
 }
 
 // New registers the routes that every node has.
-func New(rt *webapi.Router, rooms webapi.Rooms) *Service {
+func New(rt *webapi.Router, rooms webapi.Rooms, o Options) *Service {
 	s := &Service{
-		api: rt, rooms: rooms,
+		api: rt, opts: o, rooms: rooms,
 		departures: leaky.Keyed{Rate: departureRate, Burst: departureBurst, MaxKeys: webapi.LimiterSize},
 		senders:    leaky.Keyed{Rate: messageRate, Burst: messageBurst, MaxKeys: webapi.LimiterSize},
 	}
@@ -76,13 +87,13 @@ func New(rt *webapi.Router, rooms webapi.Rooms) *Service {
 		k.Reaches = s.reaches
 		return k
 	}
-	s.inMeetings = store.NewTable[*meetpb.ChatMessage](rt.Deps.Store, meetingKind, nil)
-	s.inRooms = store.NewTable[*meetpb.ChatMessage](rt.Deps.Store, regional(roomKind), nil)
-	s.stays = store.NewTable[*meetpb.Stay](rt.Deps.Store, regional(stayKind), nil)
-	s.pages = store.NewTable[*emptypb.Empty](rt.Deps.Store, regional(pageKind), nil)
+	s.inMeetings = store.NewTable[*meetpb.ChatMessage](o.Store, meetingKind, nil)
+	s.inRooms = store.NewTable[*meetpb.ChatMessage](o.Store, regional(roomKind), nil)
+	s.stays = store.NewTable[*meetpb.Stay](o.Store, regional(stayKind), nil)
+	s.pages = store.NewTable[*emptypb.Empty](o.Store, regional(pageKind), nil)
 
-	recordsMethod.Serve(rt.Deps.Cluster, confirmRecording)
-	rt.Deps.HTTP.HandleFunc("OPTIONS "+roomPath, webapi.AllowBearer)
+	recordsMethod.Serve(o.Cluster, confirmRecording)
+	rt.Preflight(roomPath)
 	rt.Handle("GET "+roomPath, rt.IdentifyParticipant, s.list)
 	rt.Handle("POST "+roomPath, rt.IdentifyParticipant, func(c *webapi.Call) (any, error) {
 		if err := rt.Limits.Action(c); err != nil {
@@ -121,16 +132,16 @@ func roomOf(id string) string {
 }
 
 func (s *Service) reaches(id, peer string) bool {
-	d, room := &s.api.Deps, roomOf(id)
-	node, _ := d.Cluster.Members().Node(peer) // an unknown one is in no region
-	record := d.Raft.State().Room(room)
+	o, room := &s.opts, roomOf(id)
+	node, _ := o.Cluster.Members().Node(peer) // an unknown one is in no region
+	record := o.Raft.State().Room(room)
 	_, isMeeting := directory.MeetingID(room)
 	if record == nil && (!isMeeting || directory.GroupOf(room) != "") {
 		// Only the record has the regions that a token has set.
-		return node.Region == d.Config.Region && d.Cluster.Admit(peer, []string{node.Region})
+		return node.Region == o.Config.Region && o.Cluster.Admit(peer, []string{node.Region})
 	}
-	return s.api.Allows(room, node.Region) && d.Cluster.Admit(peer, d.Config.Current().AllowedRegions(room)) &&
-		d.Cluster.Admit(peer, record.GetSettings().GetAllowedRegions())
+	return s.api.Allows(room, node.Region) && o.Cluster.Admit(peer, o.Config.Current().AllowedRegions(room)) &&
+		o.Cluster.Admit(peer, record.GetSettings().GetAllowedRegions())
 }
 
 // SweepInterval is how often each node must call Sweep.
@@ -143,7 +154,7 @@ func (s *Service) Sweep() {
 	for _, row := range s.pages.List("") {
 		room := roomOf(row.ID)
 		switch {
-		case !s.api.Deps.Raft.Quorum() || s.api.Deps.Raft.State().Room(room) != nil:
+		case !s.opts.Raft.Quorum() || s.opts.Raft.State().Room(room) != nil:
 		case s.missing[room]:
 			s.Erase(room)
 		default:

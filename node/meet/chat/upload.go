@@ -32,7 +32,7 @@ func (s *Service) upload(c *webapi.Call) (any, error) {
 	if err := c.Decode(&q); err != nil || q.ID == "" || max(len(q.ID), len(q.Follows)) > messageIDLimit {
 		return nil, cmp.Or(err, webapi.Invalid("a message needs an ID of at most %d bytes", messageIDLimit))
 	}
-	if !s.api.Allows(c.Here, s.api.Deps.Config.Region) {
+	if !s.api.Allows(c.Here, s.opts.Config.Region) {
 		return nil, webapi.ErrRestricted
 	}
 	p, err := s.rooms.Get(c.Ctx, c.Here, c.Identity)
@@ -42,7 +42,7 @@ func (s *Service) upload(c *webapi.Call) (any, error) {
 	if !p.Permission.GetCanPublishData() {
 		return nil, webapi.ErrForbidden
 	}
-	_, err = recordsMethod.Call(c.Ctx, s.api.Deps.Cluster, livekit.NodeOf(p), cluster.Scope{}, new(emptypb.Empty))
+	_, err = recordsMethod.Call(c.Ctx, s.opts.Cluster, livekit.NodeOf(p), cluster.Scope{}, new(emptypb.Empty))
 	switch {
 	case err == nil:
 		return nil, nil

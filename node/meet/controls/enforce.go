@@ -36,12 +36,12 @@ func (s *Service) Enforce(ctx context.Context, wg *sync.WaitGroup) {
 func (s *Service) EnforceDue(ctx context.Context, wg *sync.WaitGroup, now time.Time) {
 	ctx = api.OnBehalfOf(ctx, "meeting service", "")
 	for _, room := range s.watched.start(now) {
-		s.api.Deps.Faults.Unit(fault.APICall, nil, "room", room).Go(wg, func() {
+		s.opts.Faults.Unit(fault.APICall, nil, "room", room).Go(wg, func() {
 			occupied := true
 			defer func() { s.watched.done(room, occupied, time.Now()) }()
 			var err error
 			if occupied, err = s.enforceLocally(ctx, room); err != nil {
-				s.api.Deps.Log.Debug("the hosts' decisions are not applied yet", "room", room, "err", err)
+				s.opts.Log.Debug("the hosts' decisions are not applied yet", "room", room, "err", err)
 			}
 		})
 	}
@@ -57,7 +57,7 @@ func (s *Service) enforceLocally(ctx context.Context, room string) (occupied boo
 		return true, err
 	}
 	local := slices.DeleteFunc(slices.Clone(all), func(p webapi.Occupant) bool {
-		return livekit.NodeOf(p.ParticipantInfo) != s.api.Deps.Cluster.Self()
+		return livekit.NodeOf(p.ParticipantInfo) != s.opts.Node
 	})
 	current := func(p webapi.Occupant) bool { return !outdated(m, p) }
 	switch {
@@ -68,7 +68,7 @@ func (s *Service) enforceLocally(ctx context.Context, room string) (occupied boo
 		return len(local) > 0, cmp.Or(s.enforce(ctx, m, local), s.opts.Occupied(ctx, m, room, local))
 	}
 	// Closing the room also stops a recording, and gives clients the right reason.
-	if s.api.Deps.Raft.Quorum() && slices.Contains(s.api.RoomsOf(id), room) && s.opts.Close(ctx, id) {
+	if s.opts.Quorum() && slices.Contains(s.api.RoomsOf(id), room) && s.opts.Close(ctx, id) {
 		return true, nil
 	}
 	return true, s.opts.Rooms.ForEach(local, func(p webapi.Occupant) error {

@@ -8,6 +8,7 @@ package controls
 
 import (
 	"context"
+	"log/slog"
 	"time"
 
 	"maille/node/meet/rights"
@@ -15,10 +16,19 @@ import (
 	"maille/node/store"
 	"maille/node/transcribe"
 	meetpb "maille/proto/meet"
+	"maille/relay/fault"
 )
 
-// Options holds what the controls need from the rest of the service.
+// Options holds what the controls need from the node and the rest of the service.
 type Options struct {
+	Log    *slog.Logger
+	Faults *fault.Monitor
+	Store  *store.Store
+	// Node is the name of this node.
+	Node string
+	// Quorum reports whether Raft can commit.
+	Quorum func() bool
+
 	Rooms       webapi.Rooms
 	Transcriber *transcribe.Service
 	// Close disconnects the participants of a round that is over, in all rooms, and reports whether it could.
@@ -41,7 +51,7 @@ type Service struct {
 
 // New returns a Service. The caller must run Enforce.
 func New(rt *webapi.Router, o Options) *Service {
-	s := &Service{api: rt, opts: o, removed: store.NewTable[*meetpb.Knock](rt.Deps.Store, removedKind, nil)}
+	s := &Service{api: rt, opts: o, removed: store.NewTable[*meetpb.Knock](o.Store, removedKind, nil)}
 	rt.Directory.Watch(s.watched.changed)
 	rt.Decisions.Watch(s.watched.changed)
 	s.regrouped = make(chan struct{}, 1)

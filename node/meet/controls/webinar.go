@@ -66,7 +66,7 @@ func (s *Service) preset(c *webapi.Call, decided map[string]bool) error {
 	defer cancel()
 	_, err := s.api.Directory.Update(ctx, c.Meeting, func(m *meetpb.Meeting) { decisions.SetPresets(m, decided) })
 	if err != nil {
-		s.api.Deps.Log.Warn("a host's setting lasts only for this meeting", "room", c.Room, "err", err)
+		s.opts.Log.Warn("a host's setting lasts only for this meeting", "room", c.Room, "err", err)
 	}
 	return applied
 }

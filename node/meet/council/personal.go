@@ -38,6 +38,6 @@ func (s *Service) EraseMember(ctx context.Context, address string) error {
 			return err
 		}
 	}
-	s.api.Deps.Store.Scrub() // earlier versions of the lists and of their votes are in Raft's log
+	s.opts.Store.Scrub() // earlier versions of the lists and of their votes are in Raft's log
 	return nil
 }

@@ -38,17 +38,28 @@ type Users interface {
 	Holder(address string) string
 }
 
+// Options holds what the package needs from the node.
+type Options struct {
+	Store *store.Store
+	// Quorum reports whether Raft can commit.
+	Quorum func() bool
+	// Life is how long a list is kept after its last change or vote.
+	Life time.Duration
+}
+
 // Service is safe for concurrent use.
 type Service struct {
 	api      *webapi.Router
+	opts     Options
 	rooms    webapi.Rooms
 	users    Users
 	councils *store.Table[*meetpb.Council]
 }
 
 // New declares the table.
-func New(rt *webapi.Router, rooms webapi.Rooms, users Users) *Service {
-	return &Service{api: rt, rooms: rooms, users: users, councils: store.NewTable(rt.Deps.Store, councilKind, labelsOf)}
+func New(rt *webapi.Router, rooms webapi.Rooms, users Users, o Options) *Service {
+	councils := store.NewTable(o.Store, councilKind, labelsOf)
+	return &Service{api: rt, opts: o, rooms: rooms, users: users, councils: councils}
 }
 
 func labelsOf(c *meetpb.Council) (labels []string) {
@@ -86,7 +97,7 @@ func (s *Service) Of(meeting string) *meetpb.Council {
 
 // change applies an edit to the latest version of a council, and commits the result unless the edit fails.
 func (s *Service) change(ctx context.Context, meeting string, edit func(*meetpb.Council) error) error {
-	st := s.api.Deps.Store
+	st := s.opts.Store
 	st.AwaitSwitch(ctx)
 	_, err := store.Transact(ctx, st, func(tx *store.Tx) (none struct{}, _ error) {
 		if err := tx.Lock(ctx, councilSpace, meeting); err != nil {
@@ -96,8 +107,7 @@ func (s *Service) change(ctx context.Context, meeting string, edit func(*meetpb.
 		if err := edit(c); err != nil {
 			return none, err
 		}
-		life := time.Duration(s.api.Deps.Config.Meetings.ExpiryDays) * 24 * time.Hour
-		return none, s.councils.CommitInFor(ctx, tx, meeting, c, life)
+		return none, s.councils.CommitInFor(ctx, tx, meeting, c, s.opts.Life)
 	})
 	return err
 }
@@ -118,7 +128,7 @@ func (s *Service) DrawRoll(
 
 // NoteArrivals ends the proxies of the members among a node's participants.
 func (s *Service) NoteArrivals(ctx context.Context, m *meetpb.Meeting, local []webapi.Occupant) error {
-	if s.councils.Count(awaitsArrivals+m.Id) == 0 || !s.api.Deps.Raft.Quorum() ||
+	if s.councils.Count(awaitsArrivals+m.Id) == 0 || !s.opts.Quorum() ||
 		!procedure.MayEndProxies(s.Of(m.Id), s.describe(m, local)) {
 		return nil
 	}

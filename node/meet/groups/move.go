@@ -42,7 +42,7 @@ func (s *Service) Move(ctx context.Context, c rights.Controls, p webapi.Occupant
 		reason = stayRefused
 	}
 	if known, _ := s.notes.Get(stayKey(c.Meeting, p.Sid)); known.GetValue() != reason {
-		s.api.Deps.Log.Info("a participant cannot move to their group", "room", p.Room, "to", to, "err", err)
+		s.opts.Log.Info("a participant cannot move to their group", "room", p.Room, "to", to, "err", err)
 		_ = s.notes.Share(stayKey(c.Meeting, p.Sid), wrapperspb.String(reason)) // maille status reports a full quota
 	}
 	return err

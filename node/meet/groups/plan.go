@@ -3,7 +3,6 @@ package groups
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"maille/node/meet/credentials"
 	"maille/node/meet/names"
@@ -120,13 +119,9 @@ func (s *Service) savePlan(c *webapi.Call) (any, error) {
 	case len(plan.Groups) == 0:
 		err = s.plans.CommitDelete(c.Ctx, c.Meeting.Id)
 	default:
-		err = s.plans.CommitFor(c.Ctx, c.Meeting.Id, plan, s.planLife())
+		err = s.plans.CommitFor(c.Ctx, c.Meeting.Id, plan, s.opts.PlanLife)
 	}
 	return map[string]any{"saved": saved, "unknown": unknown, "problems": append([]planProblem{}, problems...)}, err
-}
-
-func (s *Service) planLife() time.Duration {
-	return time.Duration(s.api.Deps.Config.Meetings.ExpiryDays) * 24 * time.Hour
 }
 
 type planView struct {
@@ -191,7 +186,7 @@ func (s *Service) EraseUser(user string) error {
 		for _, g := range row.Value.Groups {
 			g.Users = slices.DeleteFunc(g.Users, func(other string) bool { return other == user })
 		}
-		if err := s.plans.PutFor(row.ID, row.Value, s.planLife()); err != nil {
+		if err := s.plans.PutFor(row.ID, row.Value, s.opts.PlanLife); err != nil {
 			return err
 		}
 	}

@@ -10,6 +10,7 @@ package groups
 
 import (
 	"fmt"
+	"log/slog"
 	"net/http"
 	"time"
 
@@ -62,9 +63,18 @@ type Users interface {
 	Holder(address string) string
 }
 
+// Options holds what the package needs from the node.
+type Options struct {
+	Log   *slog.Logger
+	Store *store.Store
+	// PlanLife is how long prepared groups are kept.
+	PlanLife time.Duration
+}
+
 // Service is safe for concurrent use.
 type Service struct {
 	api   *webapi.Router
+	opts  Options
 	rooms webapi.Rooms
 	users Users
 	plans *store.Table[*meetpb.Groups]
@@ -72,11 +82,11 @@ type Service struct {
 }
 
 // New declares the tables.
-func New(rt *webapi.Router, rooms webapi.Rooms, users Users) *Service {
+func New(rt *webapi.Router, rooms webapi.Rooms, users Users, o Options) *Service {
 	return &Service{
-		api: rt, rooms: rooms, users: users,
-		plans: store.NewTable(rt.Deps.Store, planKind, usersOf),
-		notes: store.NewTable[*wrapperspb.StringValue](rt.Deps.Store, noteKind, nil),
+		api: rt, opts: o, rooms: rooms, users: users,
+		plans: store.NewTable(o.Store, planKind, usersOf),
+		notes: store.NewTable[*wrapperspb.StringValue](o.Store, noteKind, nil),
 	}
 }
 

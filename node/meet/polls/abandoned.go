@@ -31,13 +31,13 @@ func (s *Service) finishAbandoned(ctx context.Context) {
 	for pause.For(ctx, abandonedInterval) {
 		for _, row := range s.polls.Find(unfinished) {
 			// A node that is behind would take a complete secret vote for an incomplete one.
-			if !s.api.Deps.Raft.Quorum() || !s.abandoned(row.Value) || !s.api.CatchUp() {
+			if !s.opts.Quorum() || !s.abandoned(row.Value) || !s.api.CatchUp() {
 				continue
 			}
 			switch p, committed, err := s.finish(ctx, row.ID, unattended); {
 			case err != nil && !warned[row.ID]:
 				warned[row.ID] = true
-				s.api.Deps.Log.Warn("a vote is not counted yet; retrying", "meeting", row.Value.Meeting, "err", err)
+				s.opts.Log.Warn("a vote is not counted yet; retrying", "meeting", row.Value.Meeting, "err", err)
 			case committed && p.Cancellation != meetpb.Poll_NONE:
 				s.api.AuditLog(api.Call{
 					Method: "Meeting POST /polls/{item}/cancel " + path.Base(row.ID) + " " + reasonOf(p),

@@ -148,7 +148,7 @@ func (s *Service) store(ctx context.Context, row pollRow, slot string, b ballot)
 		}
 		entry.Choice, entry.Sealed = 0, sealed
 	}
-	_, err := store.Transact(ctx, s.api.Deps.Store, func(tx *store.Tx) (none struct{}, _ error) {
+	_, err := store.Transact(ctx, s.opts.Store, func(tx *store.Tx) (none struct{}, _ error) {
 		if err := tx.Lock(ctx, ballotSpace, prefix+slot); err != nil {
 			return none, err
 		}

@@ -45,7 +45,7 @@ func (s *Service) recordBallots(c *webapi.Call) (any, error) {
 	}
 	c.Setting = fmt.Sprintf("%s %s", c.Setting, strings.Join(numbers, ","))
 	errs := slices.Repeat([]error{fault.ErrPanic}, len(ballots))
-	s.api.Deps.Faults.Unit(fault.APICall, nil).Each(len(ballots), recordConcurrency, func(i int) {
+	s.opts.Faults.Unit(fault.APICall, nil).Each(len(ballots), recordConcurrency, func(i int) {
 		_, errs[i] = s.cast(c.Ctx, row.ID, c.Pass.Attendee, ballots[i])
 	})
 	already := []int{}

@@ -130,7 +130,7 @@ func (s *Service) remove(c *webapi.Call) (any, error) {
 	})
 	if err == nil && removed.GetState() != meetpb.Poll_DRAFT {
 		s.deleteBallots(pollRow{ID: keyOf(c), Value: removed})
-		s.api.Deps.Store.Scrub()
+		s.opts.Store.Scrub()
 		s.announce(c.Ctx, c.Meeting.Id)
 	}
 	return nil, err

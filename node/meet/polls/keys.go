@@ -76,16 +76,17 @@ func unseal(k *meetpb.BallotKey, sealed []byte) (*meetpb.Receipt, error) {
 // keyring keeps the private keys of running secret votes in files, so that they survive a restart of all nodes. Raft
 // cannot replicate them: a snapshot would then open the ballots beside it.
 type keyring struct {
-	api *webapi.Router
-	dir string
+	api     *webapi.Router
+	cluster *cluster.Cluster
+	dir     string
 	// empty is true while the directory is known to have no key.
 	empty atomic.Bool
 }
 
-func openKeyring(rt *webapi.Router) *keyring {
-	k := &keyring{api: rt, dir: filepath.Join(rt.Deps.Config.DataDir, keyDir)}
-	holdKeyMethod.Serve(rt.Deps.Cluster, k.hold)
-	fetchKeyMethod.Serve(rt.Deps.Cluster, func(
+func openKeyring(rt *webapi.Router, c *cluster.Cluster, dataDir string) *keyring {
+	k := &keyring{api: rt, cluster: c, dir: filepath.Join(dataDir, keyDir)}
+	holdKeyMethod.Serve(c, k.hold)
+	fetchKeyMethod.Serve(c, func(
 		_ context.Context, _ cluster.Scope, q *meetpb.BallotKey,
 	) (*meetpb.BallotKey, error) {
 		return readKey(k.pathOf(q.PublicKey))
@@ -129,7 +130,7 @@ func (k *keyring) generate(ctx context.Context, poll string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := k.api.Deps.Cluster
+	c := k.cluster
 	var holders atomic.Int32
 	k.api.AskNodes(ctx, func(ctx context.Context, node string) {
 		if _, err := holdKeyMethod.Call(ctx, c, node, cluster.Scope{}, key); err == nil {
@@ -151,7 +152,7 @@ func (k *keyring) fetch(ctx context.Context, publicKey []byte) (*meetpb.BallotKe
 	var found atomic.Pointer[meetpb.BallotKey]
 	k.api.AskNodes(ctx, func(ctx context.Context, node string) {
 		q := &meetpb.BallotKey{PublicKey: publicKey}
-		if key, err := fetchKeyMethod.Call(ctx, k.api.Deps.Cluster, node, cluster.Scope{}, q); err == nil {
+		if key, err := fetchKeyMethod.Call(ctx, k.cluster, node, cluster.Scope{}, q); err == nil {
 			found.Store(key)
 		}
 	})
@@ -182,7 +183,7 @@ func (s *Service) discardKeys(ctx context.Context) {
 
 func (s *Service) removeKey(path string) {
 	if err := os.Remove(path); err != nil {
-		s.api.Deps.Log.Error("the key of a counted secret vote still opens its ballots; delete the file", "err", err)
+		s.opts.Log.Error("the key of a counted secret vote still opens its ballots; delete the file", "err", err)
 	}
 }
 
@@ -199,5 +200,5 @@ func (s *Service) spent(key *meetpb.BallotKey) bool {
 		return p.State == meetpb.Poll_CLOSED
 	}
 	old := s.api.Now().Sub(time.UnixMilli(key.CreatedMs)) > unusedKeyLife
-	return old && s.api.Deps.Raft.Quorum() && s.api.CatchUp() && s.api.Deps.Store.Replayed() && pollOf() == nil
+	return old && s.opts.Quorum() && s.api.CatchUp() && s.opts.Store.Replayed() && pollOf() == nil
 }

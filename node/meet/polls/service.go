@@ -27,6 +27,7 @@ package polls
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
@@ -40,6 +41,7 @@ import (
 	"maille/node/store"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
+	"maille/relay/fault"
 )
 
 const day = 24 * time.Hour
@@ -86,9 +88,24 @@ type (
 	ballotTable = store.Table[*meetpb.Ballot]
 )
 
+// Options holds what the package needs from the node.
+type Options struct {
+	Log     *slog.Logger
+	Faults  *fault.Monitor
+	Cluster *cluster.Cluster
+	Store   *store.Store
+	// Quorum reports whether Raft can commit.
+	Quorum func() bool
+	// DataDir holds the keys of secret votes.
+	DataDir string
+	// DraftLife and ResultLife are how long a poll is kept before it opens, and after it has closed.
+	DraftLife, ResultLife time.Duration
+}
+
 // Service is safe for concurrent use.
 type Service struct {
 	api              *webapi.Router
+	opts             Options
 	rooms            webapi.Rooms
 	councils         *council.Service
 	polls            *store.Table[*meetpb.Poll]
@@ -99,10 +116,10 @@ type Service struct {
 }
 
 // New declares the tables. Every node needs a Service, because it may have to hold a key or serve a caller.
-func New(rt *webapi.Router, rooms webapi.Rooms, councils *council.Service) *Service {
-	st := rt.Deps.Store
+func New(rt *webapi.Router, rooms webapi.Rooms, councils *council.Service, o Options) *Service {
+	st := o.Store
 	s := &Service{
-		api: rt, rooms: rooms, councils: councils, keys: openKeyring(rt),
+		api: rt, opts: o, rooms: rooms, councils: councils, keys: openKeyring(rt, o.Cluster, o.DataDir),
 		polls:    store.NewTable(st, pollKind, labelsOf),
 		ballots:  store.NewTable[*meetpb.Ballot](st, ballotKind, nil),
 		answers:  store.NewTable[*meetpb.Ballot](st, answerKind, nil),
@@ -165,8 +182,8 @@ func (s *Service) Serve() {
 
 // Start runs the background work until ctx is done.
 func (s *Service) Start(ctx context.Context, wg *sync.WaitGroup) {
-	s.api.Deps.Faults.Loop(ctx, wg, "ballot keys", func() { s.discardKeys(ctx) })
-	s.api.Deps.Faults.Loop(ctx, wg, "vote counting", func() {
+	s.opts.Faults.Loop(ctx, wg, "ballot keys", func() { s.discardKeys(ctx) })
+	s.opts.Faults.Loop(ctx, wg, "vote counting", func() {
 		s.counting.Keep(ctx, store.Job{
 			Name: "vote counting", Run: s.finishAbandoned,
 			Willing: func() bool { return s.polls.Count(unfinished) > 0 },
@@ -188,8 +205,8 @@ func (s *Service) ballotsOf(row pollRow) (_ *ballotTable, prefix string) {
 
 // change runs fn as the only transaction on a meeting's polls.
 func (s *Service) change(ctx context.Context, meeting string, fn func(*store.Tx) error) error {
-	s.api.Deps.Store.AwaitSwitch(ctx)
-	_, err := store.Transact(ctx, s.api.Deps.Store, func(tx *store.Tx) (none struct{}, _ error) {
+	s.opts.Store.AwaitSwitch(ctx)
+	_, err := store.Transact(ctx, s.opts.Store, func(tx *store.Tx) (none struct{}, _ error) {
 		if err := tx.Lock(ctx, pollSpace, meeting); err != nil {
 			return none, err
 		}
@@ -198,15 +215,13 @@ func (s *Service) change(ctx context.Context, meeting string, fn func(*store.Tx)
 	return err
 }
 
-// commit keeps a draft as long as an unused link, and a result as long as a recording.
 func (s *Service) commit(ctx context.Context, tx *store.Tx, row pollRow) error {
-	cfg := &s.api.Deps.Config.Meetings
-	life := time.Duration(cfg.ExpiryDays) * day
+	life := s.opts.DraftLife
 	switch row.Value.State {
 	case meetpb.Poll_OPEN, meetpb.Poll_CLOSING:
 		life = ballotLife - s.api.Now().Sub(time.UnixMilli(row.Value.OpenedMs)) // it must not outlast its ballots
 	case meetpb.Poll_CLOSED:
-		life = time.Duration(cfg.RecordingRetentionDays)*day - s.api.Now().Sub(time.UnixMilli(row.Value.ClosedMs))
+		life = s.opts.ResultLife - s.api.Now().Sub(time.UnixMilli(row.Value.ClosedMs))
 	}
 	return s.polls.CommitInFor(ctx, tx, row.ID, row.Value, life)
 }

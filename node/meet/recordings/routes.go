@@ -2,6 +2,7 @@ package recordings
 
 import (
 	"errors"
+	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
@@ -27,9 +28,15 @@ const day = 24 * time.Hour
 // Open.
 type Routes struct {
 	API         *webapi.Router
+	Log         *slog.Logger
 	Recordings  *Service
 	Files       *files.Service
 	Transcriber *transcribe.Service
+	// Quorum reports whether Raft can commit.
+	Quorum func() bool
+	// Offered is false on a node without the meeting service. RetentionDays applies to all files of a meeting.
+	Offered       bool
+	RetentionDays uint32
 	// Egress is like ListEgress. It reads only memory, so pages may poll it.
 	Egress func(*livekit.ListEgressRequest) *livekit.ListEgressResponse
 	// HasAttendance reports whether a meeting has an attendance list.
@@ -40,8 +47,8 @@ type Routes struct {
 }
 
 // Open declares the table of shared files.
-func (s *Routes) Open() {
-	s.shares = store.NewTable[*meetpb.Share](s.API.Deps.Store, shareKind, nil)
+func (s *Routes) Open(st *store.Store) {
+	s.shares = store.NewTable[*meetpb.Share](st, shareKind, nil)
 	s.documents = [2]chan struct{}{make(chan struct{}, documentLimit), make(chan struct{}, documentLimit)}
 }
 
@@ -71,11 +78,10 @@ var (
 
 // Retention does not require the meeting to exist, because deleting a meeting finishes its recording afterwards.
 func (s *Routes) Retention(room string) time.Duration {
-	cfg := &s.API.Deps.Config.Meetings
-	if id, ok := directory.MeetingID(room); !ok || !cfg.On() && s.API.Directory.Get(id) == nil {
+	if id, ok := directory.MeetingID(room); !ok || !s.Offered && s.API.Directory.Get(id) == nil {
 		return 0
 	}
-	return time.Duration(cfg.RecordingRetentionDays) * day
+	return time.Duration(s.RetentionDays) * day
 }
 
 // Deleted reports whether a room is that of a meeting which was deleted recently.
@@ -113,10 +119,10 @@ func (s *Routes) startRecording(c *webapi.Call) (any, error) {
 		return nil, nil
 	case errors.Is(err, ErrTooManyFiles):
 		return nil, webapi.Fail(http.StatusConflict, "too_many_files", err.Error())
-	case status.Code(err) == codes.NotFound && s.API.Deps.Raft.Quorum(): // egress does not find a provisional room
+	case status.Code(err) == codes.NotFound && s.Quorum(): // egress does not find a provisional room
 		return nil, webapi.ErrNotStarted
 	default:
-		s.API.Deps.Log.Warn("a host cannot start a recording", "room", c.Room, "err", status.Convert(err).Message())
+		s.Log.Warn("a host cannot start a recording", "room", c.Room, "err", status.Convert(err).Message())
 		return nil, errCannotRecord
 	}
 }
@@ -132,7 +138,7 @@ func (s *Routes) stopRecording(c *webapi.Call) (any, error) {
 func (s *Routes) listFiles(c *webapi.Call) (any, error) {
 	items, err := s.Recordings.List(c.Ctx, c.Room, webapi.MeetingsPath+"/"+c.Meeting.Id+"/files/")
 	return map[string]any{
-		"retention_days": s.API.Deps.Config.Meetings.RecordingRetentionDays, "items": s.withProgress(items),
+		"retention_days": s.RetentionDays, "items": s.withProgress(items),
 		"shares": s.shareViews(c.Meeting), "attendance": s.HasAttendance(c.Meeting.Id),
 	}, err
 }

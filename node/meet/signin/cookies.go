@@ -31,7 +31,7 @@ type cookies struct {
 }
 
 func (s *Service) cookies(w http.ResponseWriter, r *http.Request) cookies {
-	if strings.HasPrefix(s.origin(r), "https:") {
+	if strings.HasPrefix(s.opts.Origin(r), "https:") {
 		return cookies{w, r, "__Host-"}
 	}
 	return cookies{w, r, ""}

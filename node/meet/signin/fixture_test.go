@@ -22,12 +22,9 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"go.uber.org/goleak"
 
-	"maille/mesh"
 	"maille/node/cluster/clustertest"
 	"maille/node/config"
-	"maille/node/feature"
 	"maille/node/store/storetest"
-	adminpb "maille/proto/admin"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -138,11 +135,11 @@ func (f *fixture) node(name string, cfg config.OIDC) *Service {
 	n := f.net.Add(name)
 	entries := storetest.Open(f.T, n, f.TempDir())
 	f.Cleanup(func() { _ = entries.Close() })
-	s := New(feature.Deps{
-		Log: slog.New(slog.DiscardHandler), Net: struct{ mesh.Net }{}, Store: entries, Cluster: n.Cluster,
-		HTTP: http.NewServeMux(), Problems: func(func() []*adminpb.Problem) {},
-		Config: config.Config{Meetings: config.Meetings{OIDC: cfg}},
-	}, func(*http.Request) string { return site })
+	s := New(Options{
+		Log: slog.New(slog.DiscardHandler), Store: entries, Now: n.Cluster.Now, HTTP: http.NewServeMux(),
+		Config: &config.Config{Meetings: config.Meetings{OIDC: cfg}},
+		Origin: func(*http.Request) string { return site },
+	})
 	s.provider.direct.Transport = transport{f.fakeProvider}
 	n.Start()
 	return s
@@ -160,7 +157,7 @@ func (f *fixture) request(method, path string) *http.Request {
 
 func (f *fixture) send(s *Service, r *http.Request) *httptest.ResponseRecorder {
 	w := httptest.NewRecorder()
-	s.deps.HTTP.ServeHTTP(w, r)
+	s.opts.HTTP.ServeHTTP(w, r)
 	for _, c := range w.Result().Cookies() {
 		if !c.Secure || !c.HttpOnly || c.SameSite != http.SameSiteLaxMode || !strings.HasPrefix(c.Name, "__Host-") {
 			f.Errorf("unprotected cookie %v", c)

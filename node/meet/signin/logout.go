@@ -122,7 +122,7 @@ func (s *Service) backChannelLogout(w http.ResponseWriter, r *http.Request) {
 		s.failedLogout.Store(&failedLogout{at: time.Now(), why: excerpt(err)})
 	}
 	if s.limiter.mayLog(time.Now()) {
-		s.deps.Log.Info("a back-channel logout failed", "err", excerpt(err))
+		s.opts.Log.Info("a back-channel logout failed", "err", excerpt(err))
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(http.StatusBadRequest)
@@ -153,7 +153,7 @@ func (s *Service) logoutProblems() []*adminpb.Problem {
 		return nil
 	}
 	return []*adminpb.Problem{{
-		Node: s.deps.Config.Name, Text: "a user may still be signed in after a logout at the provider: " + failed.why,
+		Node: s.opts.Config.Name, Text: "a user may still be signed in after a logout at the provider: " + failed.why,
 		Next: "check the provider's back-channel logout and its clock; maille user sign-out ends a user's sessions",
 	}}
 }

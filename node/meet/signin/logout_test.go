@@ -31,7 +31,7 @@ func postLogout(s *Service, token string) int {
 	form := url.Values{"logout_token": {token}}.Encode()
 	r, w := httptest.NewRequest("POST", site+logoutPath, strings.NewReader(form)), httptest.NewRecorder()
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	s.deps.HTTP.ServeHTTP(w, r)
+	s.opts.HTTP.ServeHTTP(w, r)
 	return w.Code
 }
 
@@ -196,7 +196,7 @@ func TestRefusedLogout(t *testing.T) {
 				b := f.signInAs("1", "laptop")
 				f.logOut(tt.token(f), http.StatusBadRequest)
 				f.stays(b, true)
-				if problems := f.paris.problems(); (len(problems) > 0) != tt.reported {
+				if problems := f.paris.Problems(); (len(problems) > 0) != tt.reported {
 					f.Errorf("maille status reports %v", problems)
 				}
 			})

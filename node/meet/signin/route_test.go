@@ -34,7 +34,7 @@ func TestOutboundProxy(t *testing.T) {
 				}
 			}
 			f.signedIn(f.signIn(), true)
-			if problems := f.lyon.problems(); (len(problems) == 0) != proxyWorks {
+			if problems := f.lyon.Problems(); (len(problems) == 0) != proxyWorks {
 				f.Errorf("the proxy works: %t; problems: %v", proxyWorks, problems)
 			}
 		})
@@ -45,11 +45,11 @@ func TestProviderRejectsPKCE(t *testing.T) {
 	run(t, config.OIDC{}, func(f *fixture) {
 		f.lands(f.request("GET", callbackPath+"?error=invalid_request&state="+f.begin("/next").Get("state")),
 			"/next?signin_error=denied")
-		if p := f.lyon.problems(); len(p) != 1 || !strings.Contains(p[0].Next, "disable_pkce") {
+		if p := f.lyon.Problems(); len(p) != 1 || !strings.Contains(p[0].Next, "disable_pkce") {
 			f.Errorf("problems: %v", p)
 		}
 		time.Sleep(time.Second)
-		if f.signIn(); len(f.lyon.problems()) != 0 {
+		if f.signIn(); len(f.lyon.Problems()) != 0 {
 			f.Error("the problem outlasts a successful sign-in")
 		}
 	})

@@ -49,7 +49,7 @@ func TestProConnectLevels(t *testing.T) {
 func TestRulesApplyToRunningSessions(t *testing.T) {
 	run(t, config.OIDC{MemberClaims: []string{"groups=staff"}}, func(f *fixture) {
 		f.info["email_verified"], f.info["groups"] = false, "staff"
-		r, rules := f.signIn(), &f.lyon.deps.Config.Meetings.OIDC
+		r, rules := f.signIn(), &f.lyon.opts.Config.Meetings.OIDC
 		if u := f.lyon.User(r); u.MayCreate || !u.Colleague || u.Email != "" {
 			f.Errorf("before the change: %+v", u)
 		}

@@ -11,17 +11,16 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"sync/atomic"
 	"time"
 
 	"maille/node/clientaddr"
 	"maille/node/config"
-	"maille/node/feature"
 	"maille/node/limits/destination"
 	"maille/node/store"
 	adminpb "maille/proto/admin"
-	"maille/relay/fault"
 )
 
 // Operators register callbackPath, signedOutPath and logoutPath with their provider, so these must not change.
@@ -51,10 +50,23 @@ const (
 	errNotAllowed  reason = "not_allowed" // by oidc.allowed_domains and allowed_claims
 )
 
+// Options holds what sign-in needs from the node.
+type Options struct {
+	Config *config.Config
+	Log    *slog.Logger
+	Store  *store.Store
+	HTTP   *http.ServeMux
+	// Now returns this node's time.
+	Now func() time.Time
+	// Dial connects to the provider.
+	Dial destination.Dial
+	// Origin returns the scheme and host at which a browser reaches the service.
+	Origin func(*http.Request) string
+}
+
 // Service is safe for concurrent use. A nil *Service has no users.
 type Service struct {
-	deps     feature.Deps
-	origin   func(*http.Request) string
+	opts     Options
 	provider *provider
 	sessions sessions
 	limiter  limiter
@@ -63,33 +75,35 @@ type Service struct {
 	failedLogout atomic.Pointer[failedLogout] // the latest
 }
 
-// New registers the routes under /auth/, or returns nil if there is no issuer. origin returns the scheme and host at which
-// a browser reaches the service.
-func New(d feature.Deps, origin func(*http.Request) string) *Service {
-	cfg := d.Config.Meetings.OIDC
+// New registers the routes under /auth/, or returns nil if there is no issuer.
+func New(o Options) *Service {
+	cfg := o.Config.Meetings.OIDC
 	if cfg.Issuer == "" {
 		return nil
 	}
 	s := &Service{
-		deps: d, origin: origin, sessions: openSessions(d.Store, cfg), limiter: newLimiter(), trials: store.NewTable[*adminpb.SignInTest](d.Store, trialKind, nil),
-		provider: newProvider(cfg, d.Config.Name, d.Config.OutboundProxy,
-			destination.InUnit(d.Faults.Unit(fault.Service, nil), d.Net.DialContext)),
+		opts: o, sessions: openSessions(o.Store, cfg), limiter: newLimiter(),
+		trials:   store.NewTable[*adminpb.SignInTest](o.Store, trialKind, nil),
+		provider: newProvider(cfg, o.Config.Name, o.Config.OutboundProxy, o.Dial),
 	}
-	d.HTTP.Handle("GET "+signInPath, private(s.signIn))
-	d.HTTP.Handle("GET "+callbackPath, private(s.callback))
-	d.HTTP.Handle("POST "+signOutPath, http.NewCrossOriginProtection().Handler(private(s.signOut)))
-	d.HTTP.Handle("GET "+signedOutPath, http.RedirectHandler(homePath, http.StatusSeeOther))
-	d.HTTP.Handle("POST "+logoutPath, private(s.backChannelLogout))
-	d.Problems(s.problems)
+	o.HTTP.Handle("GET "+signInPath, private(s.signIn))
+	o.HTTP.Handle("GET "+callbackPath, private(s.callback))
+	o.HTTP.Handle("POST "+signOutPath, http.NewCrossOriginProtection().Handler(private(s.signOut)))
+	o.HTTP.Handle("GET "+signedOutPath, http.RedirectHandler(homePath, http.StatusSeeOther))
+	o.HTTP.Handle("POST "+logoutPath, private(s.backChannelLogout))
 	return s
 }
 
-func (s *Service) rules() config.OIDC { return s.deps.Config.Current().Meetings.OIDC }
+func (s *Service) rules() config.OIDC { return s.opts.Config.Current().Meetings.OIDC }
 
-func (s *Service) problems() []*adminpb.Problem {
+// Problems returns what `maille status` must report.
+func (s *Service) Problems() []*adminpb.Problem {
+	if s == nil {
+		return nil
+	}
 	out := append(s.provider.problems(), s.logoutProblems()...)
 	for _, rule := range s.rules().DeadRules() {
-		out = append(out, &adminpb.Problem{Node: s.deps.Config.Name, Text: rule.Problem, Next: rule.Correction})
+		out = append(out, &adminpb.Problem{Node: s.opts.Config.Name, Text: rule.Problem, Next: rule.Correction})
 	}
 	return out
 }
@@ -115,7 +129,7 @@ func (s *Service) User(r *http.Request) *User {
 }
 
 func (s *Service) signIn(w http.ResponseWriter, r *http.Request) {
-	q, origin := r.URL.Query(), s.origin(r)
+	q, origin := r.URL.Query(), s.opts.Origin(r)
 	if target := detour(r, origin); target != "" {
 		redirect(w, target)
 		return
@@ -165,11 +179,11 @@ func (s *Service) authenticate(r *http.Request, a attempt) (*identity, error) {
 	case q.Get("code") == "" || len(q.Get("code")) > codeLimit:
 		return nil, errors.New("the response has no usable code")
 	}
-	if !s.limiter.acquire(clientaddr.Of(r).Client(s.deps.Config.TrustsProxy), time.Now()) {
+	if !s.limiter.acquire(clientaddr.Of(r).Client(s.opts.Config.TrustsProxy), time.Now()) {
 		return nil, fmt.Errorf("%w: too many attempts", errUnavailable)
 	}
 	defer s.limiter.release()
-	return s.provider.redeem(r.Context(), a, q.Get("code"), cmp.Or(a.Origin, s.origin(r))+callbackPath)
+	return s.provider.redeem(r.Context(), a, q.Get("code"), cmp.Or(a.Origin, s.opts.Origin(r))+callbackPath)
 }
 
 func (s *Service) startSession(w http.ResponseWriter, r *http.Request, a attempt, id *identity) error {
@@ -181,7 +195,7 @@ func (s *Service) startSession(w http.ResponseWriter, r *http.Request, a attempt
 	case !may.signIn.ok:
 		return fmt.Errorf("%w: %s", errNotAllowed, may.signIn.why)
 	case !may.create.ok && s.limiter.mayLog(time.Now()):
-		s.deps.Log.Info("a user has signed in, but cannot create meetings", "why", may.create.why, "next", "maille meeting test-sign-in")
+		s.opts.Log.Info("a user has signed in, but cannot create meetings", "why", may.create.why, "next", "maille meeting test-sign-in")
 	}
 	jar := s.cookies(w, r)
 	previous := s.sessions.find(r.Context(), jar.get(sessionCookie))
@@ -204,7 +218,7 @@ func (s *Service) startSession(w http.ResponseWriter, r *http.Request, a attempt
 func (s *Service) signOut(w http.ResponseWriter, r *http.Request) {
 	jar, target := s.cookies(w, r), homePath
 	if s.sessions.end(r.Context(), jar.get(sessionCookie)) {
-		if logout := s.provider.signOutURL(jar.get(hintCookie), s.origin(r)+signedOutPath); logout != "" {
+		if logout := s.provider.signOutURL(jar.get(hintCookie), s.opts.Origin(r)+signedOutPath); logout != "" {
 			target = logout
 		}
 	}
@@ -220,7 +234,7 @@ func (s *Service) fail(w http.ResponseWriter, next string, err error) {
 		why = errInvalid
 	}
 	if s.limiter.mayLog(time.Now()) {
-		s.deps.Log.Info("sign-in failed", "err", excerpt(err))
+		s.opts.Log.Info("sign-in failed", "err", excerpt(err))
 	}
 	redirect(w, withError(next, why))
 }

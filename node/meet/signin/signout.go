@@ -111,7 +111,7 @@ func (s *Service) SignOut(user string) error {
 			s.sessions.revoke(row.ID)
 		}
 	}
-	return s.sessions.signOuts.Put(user, wrapperspb.Int64(s.deps.Cluster.Now().UnixMilli()))
+	return s.sessions.signOuts.Put(user, wrapperspb.Int64(s.opts.Now().UnixMilli()))
 }
 
 func (s sessions) revoke(key string) {

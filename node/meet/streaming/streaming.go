@@ -5,6 +5,7 @@ package streaming
 import (
 	"cmp"
 	"context"
+	"log/slog"
 	"net/http"
 	"net/url"
 	"slices"
@@ -35,22 +36,30 @@ var (
 		"an application started this stream, and only that application can stop it")
 )
 
+// Options holds what the package needs from the node.
+type Options struct {
+	Log *slog.Logger
+	// Quorum reports whether Raft can commit.
+	Quorum func() bool
+	// Servers are the URLs of the RTMP servers, without a stream key.
+	Servers []string
+}
+
 // Service is safe for concurrent use.
 type Service struct {
 	api   *webapi.Router
+	opts  Options
 	rooms webapi.Rooms
 }
 
 // New returns a Service whose routes are not registered yet.
-func New(rt *webapi.Router, rooms webapi.Rooms) *Service { return &Service{rt, rooms} }
+func New(rt *webapi.Router, rooms webapi.Rooms, o Options) *Service { return &Service{rt, o, rooms} }
 
 // Serve registers the routes.
 func (s *Service) Serve() {
 	s.api.Meeting("POST /stream/start", s.start)
 	s.api.Meeting("POST /stream/stop", s.stop)
 }
-
-func (s *Service) servers() []string { return s.api.Deps.Config.Meetings.StreamServers }
 
 func hostOf(address string) string {
 	scheme, rest, _ := strings.Cut(address, "://")
@@ -68,7 +77,7 @@ func (s *Service) IsOwn(info *livekit.EgressInfo) bool {
 		return false
 	}
 	host := hostOf(info.GetRoomComposite().StreamOutputs[0].Urls[0])
-	return slices.ContainsFunc(s.servers(), func(server string) bool { return hostOf(server) == host })
+	return slices.ContainsFunc(s.opts.Servers, func(server string) bool { return hostOf(server) == host })
 }
 
 // running returns the sorted IDs of the hosts' streams, and whether an application has one.
@@ -101,7 +110,7 @@ func (s *Service) start(c *webapi.Call) (any, error) {
 	}
 	key := strings.TrimSpace(q.Key)
 	switch {
-	case !slices.Contains(s.servers(), q.Server):
+	case !slices.Contains(s.opts.Servers, q.Server):
 		return nil, errServer
 	case s.api.RegionsOf(c.Room) != nil: // nothing says in which region a streaming server is
 		return nil, webapi.ErrRestricted
@@ -119,10 +128,10 @@ func (s *Service) start(c *webapi.Call) (any, error) {
 		StreamOutputs: []*livekit.StreamOutput{{Urls: []string{strings.TrimSuffix(q.Server, "/") + "/" + key}}},
 	})
 	switch {
-	case status.Code(err) == codes.NotFound && s.api.Deps.Raft.Quorum():
+	case status.Code(err) == codes.NotFound && s.opts.Quorum():
 		return nil, webapi.ErrNotStarted
 	case err != nil:
-		s.api.Deps.Log.Warn("a host cannot start a stream", "room", c.Room, "err", status.Convert(err).Message())
+		s.opts.Log.Warn("a host cannot start a stream", "room", c.Room, "err", status.Convert(err).Message())
 		return nil, errUnavailable
 	}
 	s.announce(c)

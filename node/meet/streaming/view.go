@@ -34,7 +34,7 @@ type View struct {
 func (s *Service) Describe(c *webapi.Call, list []*livekit.EgressInfo) View {
 	v := View{State: Off}
 	if c.Role() == rights.Host {
-		v.Servers = s.servers()
+		v.Servers = s.opts.Servers
 	}
 	var last *livekit.EgressInfo
 	for _, info := range list {

@@ -48,7 +48,7 @@ func (rt *Router) identifyInvitee(c *Call) error {
 // IdentifyParticipant accepts the token of any room's participant.
 func (rt *Router) IdentifyParticipant(c *Call) error {
 	token, _ := Bearer(c.R)
-	claims, err := rt.Deps.Verify(token)
+	claims, err := rt.node.Verify(token)
 	if err != nil || claims.Video == nil || !claims.Video.RoomJoin || claims.Video.Room == "" {
 		return errBadToken
 	}
@@ -124,7 +124,7 @@ func (rt *Router) removedAsGuest(c *Call) bool {
 
 // AnyoneCreates reports whether browsers own meetings without signing in.
 func (rt *Router) AnyoneCreates() bool {
-	return rt.Deps.Config.Dev && rt.Deps.Config.Meetings.OIDC.Issuer == ""
+	return rt.node.Config.Dev && rt.node.Config.Meetings.OIDC.Issuer == ""
 }
 
 // Owner returns the name under which the caller owns meetings, or "".

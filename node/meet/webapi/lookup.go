@@ -37,7 +37,7 @@ func (f *freshness) check(now time.Time, ask func() bool) bool {
 
 // CaughtUp is like CatchUp, but reuses a recent answer, so that any request may call it.
 func (rt *Router) CaughtUp() bool {
-	return rt.Deps.Raft.Quorum() && rt.freshness.check(time.Now(), rt.CatchUp)
+	return rt.node.Raft.Quorum() && rt.freshness.check(time.Now(), rt.CatchUp)
 }
 
 // LookUp returns the meeting that a browser asks for. A node that is new or cut off may not have received it yet, and

@@ -66,6 +66,6 @@ func GroupRooms(id string, groups *meetpb.Groups) (rooms []string) {
 
 // AnyOpen reports whether Raft has one of the rooms.
 func (rt *Router) AnyOpen(rooms []string) bool {
-	st := rt.Deps.Raft.State()
+	st := rt.node.Raft.State()
 	return slices.ContainsFunc(rooms, func(room string) bool { return st.Room(room) != nil })
 }

@@ -15,7 +15,7 @@ func (rt *Router) secure(r *http.Request) bool { return strings.HasPrefix(rt.Ori
 
 // Origin returns the service's origin as the browser sees it. A client that forges headers affects only itself.
 func (rt *Router) Origin(r *http.Request) string {
-	cfg := &rt.Deps.Config
+	cfg := rt.node.Config
 	overTLS := signin.OverTLS(r) || cfg.SignalURL() == "wss://"+r.Host
 	confirmed := r.Header.Get("Origin") == "https://"+r.Host || r.URL.Query().Get(signin.HostParameter) == r.Host
 	switch public := cfg.Meetings.URL; {

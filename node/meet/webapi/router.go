@@ -5,20 +5,24 @@ package webapi
 import (
 	"encoding/json"
 	"io"
+	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"maille/node/api"
+	"maille/node/auth"
 	"maille/node/clientaddr"
-	"maille/node/feature"
+	"maille/node/cluster"
+	"maille/node/config"
 	"maille/node/meet/credentials"
 	"maille/node/meet/decisions"
 	"maille/node/meet/directory"
 	"maille/node/meet/rights"
 	"maille/node/meet/signin"
 	"maille/node/signal"
+	"maille/relay/fault"
 )
 
 const (
@@ -45,9 +49,20 @@ var listRoutes = []string{
 	"/council/sitting",
 }
 
+// Node is what a Router needs from the node. The parts of the service cannot reach it, and declare their own needs.
+type Node struct {
+	Config  *config.Config
+	Log     *slog.Logger
+	Faults  *fault.Monitor
+	Cluster *cluster.Cluster
+	Raft    cluster.Log
+	HTTP    *http.ServeMux
+	// Verify checks a room's token, including revocations.
+	Verify func(token string) (*auth.Claims, error)
+}
+
 // Router also holds what all parts of the service read. Its fields must be set before the node starts.
 type Router struct {
-	Deps      feature.Deps
 	Directory *directory.Directory
 	Decisions *decisions.Store
 	Checker   credentials.Checker
@@ -62,12 +77,16 @@ type Router struct {
 	// AuditLog receives the hosts' actions.
 	AuditLog func(api.Call)
 
+	node      Node
 	routes    []string
 	freshness freshness
 }
 
+// NewRouter returns a Router whose exported fields are not set yet.
+func NewRouter(n Node) *Router { return &Router{node: n} }
+
 // Now returns the cluster's time.
-func (rt *Router) Now() time.Time { return rt.Deps.Cluster.AgreedNow() }
+func (rt *Router) Now() time.Time { return rt.node.Cluster.AgreedNow() }
 
 // Handler returns the value to send as JSON, nil for an empty response, or Written.
 type Handler func(*Call) (any, error)
@@ -77,8 +96,11 @@ var Written = new(byte)
 
 var sameOrigin = http.NewCrossOriginProtection()
 
-// AllowBearer lets a page use its pass or token on another node. Browsers refuse to combine "*" with cookies.
-func AllowBearer(w http.ResponseWriter, r *http.Request) {
+// Preflight answers the CORS preflight requests for a path.
+func (rt *Router) Preflight(path string) { rt.node.HTTP.HandleFunc("OPTIONS "+path, allowBearer) }
+
+// allowBearer lets a page use its pass or token on another node. Browsers refuse to combine "*" with cookies.
+func allowBearer(w http.ResponseWriter, r *http.Request) {
 	signal.SetOrigin(w.Header(), r)
 	w.Header().Set("Access-Control-Allow-Origin", "*")
 }
@@ -91,7 +113,7 @@ func (rt *Router) Routes() []string { return slices.Sorted(slices.Values(rt.rout
 func (rt *Router) Handle(pattern string, identify func(*Call) error, h Handler) {
 	rt.routes = append(rt.routes, pattern)
 	who := rights.AudienceOf(pattern)
-	rt.Deps.HTTP.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+	rt.node.HTTP.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 		var result any
@@ -111,7 +133,7 @@ func (rt *Router) Handle(pattern string, identify func(*Call) error, h Handler) 
 
 func (rt *Router) read(w http.ResponseWriter, r *http.Request) (*Call, error) {
 	if _, ok := Bearer(r); ok { // such a request may come from any site, so its cookies must not count
-		AllowBearer(w, r)
+		allowBearer(w, r)
 		r = r.Clone(r.Context())
 		r.Header.Del("Cookie")
 	} else if sameOrigin.Check(r) != nil {
@@ -129,7 +151,7 @@ func (rt *Router) read(w http.ResponseWriter, r *http.Request) (*Call, error) {
 	if err != nil {
 		return nil, Invalid("the body is incomplete, or longer than %d bytes", limit)
 	}
-	address := clientaddr.Of(r).Client(rt.Deps.Config.TrustsProxy)
+	address := clientaddr.Of(r).Client(rt.node.Config.TrustsProxy)
 	return &Call{W: w, R: r, Ctx: r.Context(), body: body, Address: address}, nil
 }
 
@@ -140,7 +162,7 @@ func (rt *Router) respond(w http.ResponseWriter, pattern string, result any, err
 		if f == ErrNotFound {
 			rt.Metrics.Count(EventUnknownLink)
 		} else if f.Status >= http.StatusInternalServerError {
-			rt.Deps.Log.Info("meeting request failed", "route", pattern, "err", err)
+			rt.node.Log.Info("meeting request failed", "route", pattern, "err", err)
 		}
 		writeJSON(w, f.Status, map[string]string{"code": f.Code, "message": f.Message})
 	case result == nil:

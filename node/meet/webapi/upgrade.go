@@ -40,7 +40,7 @@ const askTimeout = 2 * time.Second
 func (rt *Router) ConfirmUpgrades() {
 	confirm := func(_ context.Context, _ cluster.Scope, q *emptypb.Empty) (*emptypb.Empty, error) { return q, nil }
 	for _, u := range []Upgrade{GroupsAndPolls, Councils, Encryption} {
-		u.method.Serve(rt.Deps.Cluster, confirm)
+		u.method.Serve(rt.node.Cluster, confirm)
 	}
 }
 
@@ -48,7 +48,7 @@ func (rt *Router) ConfirmUpgrades() {
 func (rt *Router) RequireUpgrade(ctx context.Context, u Upgrade) error {
 	var older atomic.Bool
 	rt.AskNodes(ctx, func(ctx context.Context, node string) {
-		_, err := u.method.Call(ctx, rt.Deps.Cluster, node, cluster.Scope{}, new(emptypb.Empty))
+		_, err := u.method.Call(ctx, rt.node.Cluster, node, cluster.Scope{}, new(emptypb.Empty))
 		if errors.Is(err, cluster.ErrAbsent) {
 			older.Store(true)
 		}
@@ -63,9 +63,9 @@ func (rt *Router) RequireUpgrade(ctx context.Context, u Upgrade) error {
 func (rt *Router) AskNodes(ctx context.Context, ask func(ctx context.Context, node string)) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	nodes := rt.Deps.Cluster.Nodes()
-	rt.Deps.Faults.Unit(fault.APICall, nil).Each(len(nodes), len(nodes), func(i int) {
-		if rt.Deps.Cluster.Health(nodes[i]).Linked() {
+	nodes := rt.node.Cluster.Nodes()
+	rt.node.Faults.Unit(fault.APICall, nil).Each(len(nodes), len(nodes), func(i int) {
+		if rt.node.Cluster.Health(nodes[i]).Linked() {
 			ask(ctx, nodes[i])
 		}
 	})
