@@ -59,21 +59,25 @@ func (s *Service) enforceLocally(ctx context.Context, room string) (occupied boo
 	local := slices.DeleteFunc(slices.Clone(all), func(p webapi.Occupant) bool {
 		return livekit.NodeOf(p.ParticipantInfo) != s.opts.Node
 	})
-	current := func(p webapi.Occupant) bool { return !outdated(m, p) }
-	switch {
-	case m == nil && (len(local) == 0 || !s.api.Directory.Deleted(id)): // this node may be behind
-		return len(local) > 0, nil
-	case len(local) == 0 || slices.ContainsFunc(all, current):
+	switch stateOf(m, m == nil && s.api.Directory.Deleted(id), all, local) {
+	case roomRunning:
 		s.watched.setSignIns(room, signInsOf(m, local))
-		return len(local) > 0, cmp.Or(s.enforce(ctx, m, local), s.opts.Occupied(ctx, m, room, local))
+		err = cmp.Or(s.enforce(ctx, m, local), s.opts.Occupied(ctx, m, room, local))
+	case roomOver:
+		err = s.clear(ctx, id, room, local)
 	}
-	// Closing the room also stops a recording, and gives clients the right reason.
-	if s.opts.Quorum() && slices.Contains(s.api.RoomsOf(id), room) && s.opts.Close(ctx, id) {
-		return true, nil
+	return len(local) > 0, err
+}
+
+// clear prefers to close the room, which also stops a recording, and gives clients the right reason.
+func (s *Service) clear(ctx context.Context, id, room string, local []webapi.Occupant) error {
+	if s.opts.Quorum() && slices.Contains(s.api.RoomsOf(id), room) {
+		closed := s.opts.Close(ctx, id)
+		if closed {
+			return nil
+		}
 	}
-	return true, s.opts.Rooms.ForEach(local, func(p webapi.Occupant) error {
-		return s.opts.Rooms.Disconnect(ctx, p)
-	})
+	return s.opts.Rooms.ForEach(local, func(p webapi.Occupant) error { return s.opts.Rooms.Disconnect(ctx, p) })
 }
 
 func signInsOf(m *meetpb.Meeting, seated []webapi.Occupant) map[string]bool {
@@ -87,30 +91,6 @@ func signInsOf(m *meetpb.Meeting, seated []webapi.Occupant) map[string]bool {
 	return subjects
 }
 
-// outdated reports whether a participant's round is over. m is nil if the meeting was deleted.
-func outdated(m *meetpb.Meeting, p webapi.Occupant) bool {
-	seat, _ := credentials.SeatOf(p.Attributes)
-	return m == nil || seat.Round < m.Round
-}
-
-// mayStay decides about a participant who is present since sinceMs, which is earlier than their session after a move.
-func (s *Service) mayStay(c rights.Controls, standing rights.Standing, p webapi.Occupant, sinceMs int64) bool {
-	seat, _ := credentials.SeatOf(p.Attributes)
-	proof := s.api.Checker.OfSeat(c.Meeting, seat)
-	admits := func(joinedMs int64) bool {
-		proof.JoinedMs, proof.SeenMs = joinedMs, rights.Connected
-		return c.Decide(standing, proof, s.api.Now()) == rights.Admitted
-	}
-	if admits(p.JoinedAtMs) {
-		return true
-	}
-	if !admits(sinceMs) {
-		return false
-	}
-	_ = s.api.Decisions.NotePresence(c, seat.Attendee) // the note of the move expires; the next check tries again
-	return true
-}
-
 // enforce removes, moves or updates the participants who differ from what the policy says.
 func (s *Service) enforce(ctx context.Context, m *meetpb.Meeting, seated []webapi.Occupant) error {
 	for _, p := range seated {
@@ -118,59 +98,48 @@ func (s *Service) enforce(ctx context.Context, m *meetpb.Meeting, seated []webap
 			s.api.Decisions.Resume(m, p.JoinedAtMs)
 		}
 	}
-	controls := s.api.Decisions.Controls(m)
+	c := s.api.Decisions.Controls(m)
 	return s.opts.Rooms.ForEach(seated, func(p webapi.Occupant) error {
-		seat, _ := credentials.SeatOf(p.Attributes)
-		if seat.Round > m.Round { // this node is behind
-			return nil
-		}
-		standing := s.api.Decisions.Standing(m, seat.Attendee)
-		sinceMs := cmp.Or(s.api.Decisions.RecentMove(m, seat.Attendee).GetSinceMs(), p.JoinedAtMs)
-		if outdated(m, p) || !s.mayStay(controls, standing, p, sinceMs) {
-			return s.opts.Rooms.Disconnect(ctx, p)
-		}
-		if to := s.api.RoomOf(controls, standing); to != p.Room {
-			s.watched.checkBy(p.Room, time.Now().Add(moveRetryInterval))
-			s.api.Decisions.NoteMove(m, seat.Attendee, directory.GroupOf(to), sinceMs)
-			if s.opts.Move(ctx, controls, p, to) == nil { // otherwise the hosts see why, and the rest still applies
-				return nil
-			}
-		} else if endsMs := controls.OpenGroups(s.api.Now()).GetEndsMs(); endsMs != 0 {
-			s.watched.checkBy(p.Room, time.Now().Add(time.UnixMilli(endsMs).Sub(s.api.Now())))
-		}
-		var err error
-		if standing.FormerHost && !controls.InForce(standing.Admission) { // so that they can reload, like the others
-			err = s.api.Decisions.Admit(ctx, controls, seat.Attendee.As(rights.User))
-		}
-		update := corrections(controls, standing, s.api.Decisions.Companion(controls, p.Identity), p)
-		if update == nil {
-			return err
-		}
-		_, updateErr := api.UpdateParticipant.Call(ctx, s.opts.Rooms.Call, update)
-		return cmp.Or(updateErr, err)
+		who := s.lookUp(c, p)
+		return s.carryOut(ctx, c, who, planFor(c, who, s.api.Now()))
 	})
 }
 
-// corrections returns the request that makes a participant match the decisions, or nil if they do. companion is the
-// choice of their tab, or nil.
-func corrections(
-	c rights.Controls, s rights.Standing, companion *meetpb.Decision, p webapi.Occupant,
-) *livekit.UpdateParticipantRequest {
-	q := &livekit.UpdateParticipantRequest{
-		Room: p.Room, Identity: p.Identity, Permission: p.Permission, Attributes: credentials.Described(c, s),
+func (s *Service) lookUp(c rights.Controls, p webapi.Occupant) participant {
+	seat, _ := credentials.SeatOf(p.Attributes)
+	standing := s.api.Decisions.Standing(c.Meeting, seat.Attendee)
+	return participant{
+		Occupant: p, seat: seat, standing: standing,
+		proof:     s.api.Checker.OfSeat(c.Meeting, seat),
+		sinceMs:   cmp.Or(s.api.Decisions.RecentMove(c.Meeting, seat.Attendee).GetSinceMs(), p.JoinedAtMs),
+		belongsIn: s.api.RoomOf(c, standing),
+		companion: s.api.Decisions.Companion(c, p.Identity),
 	}
-	if companion != nil {
-		q.Attributes[livekit.CompanionAttribute] = credentials.CompanionValue(companion)
+}
+
+func (s *Service) carryOut(ctx context.Context, c rights.Controls, p participant, todo plan) (err error) {
+	if todo.disconnect {
+		return s.opts.Rooms.Disconnect(ctx, p.Occupant)
 	}
-	if name := s.Name.GetName(); name != "" {
-		q.Name, q.Attributes[livekit.NameAttribute] = credentials.CallerName(p.ParticipantInfo, name), name
+	if todo.notePresence {
+		_ = s.api.Decisions.NotePresence(c, p.seat.Attendee) // the next check retries
 	}
-	differs := credentials.Permit(q.Permission, c, s)
-	for name, value := range q.Attributes {
-		differs = differs || p.Attributes[name] != value
+	if todo.recheckIn > 0 {
+		s.watched.checkBy(p.Room, time.Now().Add(todo.recheckIn))
 	}
-	if !differs && (q.Name == "" || q.Name == p.Name) {
-		return nil
+	if todo.moveTo != "" {
+		s.api.Decisions.NoteMove(c.Meeting, p.seat.Attendee, directory.GroupOf(todo.moveTo), p.sinceMs)
+		moveErr := s.opts.Move(ctx, c, p.Occupant, todo.moveTo)
+		if moveErr == nil { // otherwise the hosts see why, and the rest still applies
+			return nil
+		}
 	}
-	return q
+	if todo.admit {
+		err = s.api.Decisions.Admit(ctx, c, p.seat.Attendee.As(rights.User))
+	}
+	if todo.update != nil {
+		_, updateErr := api.UpdateParticipant.Call(ctx, s.opts.Rooms.Call, todo.update)
+		err = cmp.Or(updateErr, err)
+	}
+	return err
 }

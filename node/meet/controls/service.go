@@ -1,9 +1,9 @@
 // Package controls has the hosts' controls of a running meeting.
 //
-// An action (moderate.go, hands.go, removal.go, webinar.go) stores a decision and applies it to the room (enforce.go).
-// Each node also applies the policy to its own participants, which covers concurrent joins, failed calls, healed
-// partitions and sign-outs. A participant's token is only renewed while they are connected, so this ends its renewal
-// too.
+// An action (moderate.go, hands.go, removal.go, webinar.go) stores a decision and applies it to the room: plan.go
+// decides what each participant needs, and enforce.go does it. Each node also applies the policy to its own
+// participants, which covers concurrent joins, failed calls, healed partitions and sign-outs. A participant's token is
+// only renewed while they are connected, so this ends its renewal too.
 package controls
 
 import (

@@ -229,8 +229,9 @@ func TestForgedLogoutsNeitherFloodTheProviderNorBlockIt(t *testing.T) {
 		const seconds = 10
 		var flood sync.WaitGroup
 		flood.Go(func() {
-			for end := time.Now().Add(seconds * time.Second); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+			for start := time.Now(); time.Since(start) < seconds*time.Second; {
 				postLogout(f.paris, forged)
+				time.Sleep(10 * time.Millisecond)
 			}
 		})
 		time.Sleep(seconds * time.Second / 2)

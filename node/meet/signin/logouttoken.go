@@ -41,7 +41,7 @@ func (p *provider) verifyLogout(ctx context.Context, raw string) (l logout, genu
 	return l, true, nil
 }
 
-// eventKeys notes whether it has verified a token with the claim events. Users hold other tokens with a valid signature.
+// eventKeys notes whether it has verified a token with the claim events. Users hold other signed tokens.
 type eventKeys struct {
 	keySet
 	signedEvent bool

@@ -195,7 +195,8 @@ func (s *Service) startSession(w http.ResponseWriter, r *http.Request, a attempt
 	case !may.signIn.ok:
 		return fmt.Errorf("%w: %s", errNotAllowed, may.signIn.why)
 	case !may.create.ok && s.limiter.mayLog(time.Now()):
-		s.opts.Log.Info("a user has signed in, but cannot create meetings", "why", may.create.why, "next", "maille meeting test-sign-in")
+		s.opts.Log.Info("a user has signed in, but cannot create meetings",
+			"why", may.create.why, "next", "maille meeting test-sign-in")
 	}
 	jar := s.cookies(w, r)
 	previous := s.sessions.find(r.Context(), jar.get(sessionCookie))

@@ -35,8 +35,8 @@ type keySet struct {
 
 func (k keySet) VerifySignature(ctx context.Context, token string) ([]byte, error) {
 	if signed, err := jose.ParseSignedCompact(token, []jose.SignatureAlgorithm{jose.HS256, jose.HS384, jose.HS512}); err == nil {
-		// go-jose refuses a key that is shorter than the hash, but providers use one. HMAC pads it with zeros anyway (RFC 2104).
-		// ID tokens come straight from the provider, and whoever guesses the secret can only forge logouts.
+		// go-jose refuses a key that is shorter than the hash, but providers use one. HMAC pads it with zeros anyway
+		// (RFC 2104). ID tokens come straight from the provider, so a guessed secret can only forge logouts.
 		return signed.Verify(append([]byte(k.secret), make([]byte, max(0, sha512.Size-len(k.secret)))...))
 	}
 	return k.published.VerifySignature(ctx, token)
