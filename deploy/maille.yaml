@@ -558,8 +558,42 @@ meetings:
     # legal_url: https://example.org/legal
     # Link to your privacy notice.
     # privacy_url: https://example.org/privacy
-    # Link to your accessibility statement.
+    # Link to your own accessibility statement, which replaces the built-in one.
     # accessibility_url: https://example.org/accessibility
+
+  # The accessibility status and statement.
+  accessibility:
+    # Compliance that the pages state: none, partial or full. The RGAA requires none until an
+    # audit has found otherwise.
+    status: none
+    # Name of the body that publishes the statement.
+    # organisation: Example Town
+    # Where users report a barrier. Empty means brand.help_url.
+    # contact_url: mailto:accessibility@example.org
+    # Date of the statement.
+    # date: 2027-03-01
+    # Text about the audit: its author, result, pages, browsers and tools. It can have several
+    # lines.
+    # audit: An audit by Example Ltd found 82% of the criteria met.
+    # Content that is not accessible, with any exemption and alternative.
+    # barriers: [Recordings have no audio description.]
+    # Link to your multi-year accessibility plan and its yearly action plan.
+    # plan_url: https://example.org/accessibility-plan
+
+  # The file /.well-known/security.txt (RFC 9116).
+  security_txt:
+    # Where to report a vulnerability, as mailto:, tel: or https:// URLs. Empty means that
+    # /.well-known/security.txt is not served.
+    # contacts: ["mailto:security@example.org"]
+    # Date from which the file is stale, preferably within a year. It is required. maille status
+    # warns 30 days before.
+    # expires: 2028-01-01
+    # Languages in which you accept reports.
+    # languages: [fr, en]
+    # Link to your disclosure policy.
+    # policy_url: https://example.org/disclosure
+    # Link to the key with which to encrypt a report.
+    # encryption_url: https://example.org/key.asc
 
 # SIP dial-in. Callers join a meeting with the PIN of its dispatch rule.
 sip:

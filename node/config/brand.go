@@ -52,7 +52,7 @@ var brandFields = []Field{
 	},
 	{
 		Key: "meetings.brand.accessibility_url", Example: "https://example.org/accessibility", ptr: func(c *Config) any { return &c.Meetings.Brand.AccessibilityURL },
-		Doc: "Link to your accessibility statement.",
+		Doc: "Link to your own accessibility statement, which replaces the built-in one.",
 	},
 }
 
@@ -92,8 +92,14 @@ func (v *validation) brand(b Brand) {
 		}
 	}
 	for _, link := range b.Links() {
-		if u, err := url.Parse(link[1]); err != nil || !slices.Contains([]string{"https", "http", "mailto", "tel"}, u.Scheme) {
-			v.invalid("meetings.brand."+link[0]+"_url", "must start with https://, http://, mailto: or tel:")
-		}
+		v.link("meetings.brand."+link[0]+"_url", link[1])
+	}
+}
+
+// link accepts an empty value, or a URL that a page can safely link to.
+func (v *validation) link(key, value string) {
+	u, err := url.Parse(value)
+	if value != "" && (err != nil || !slices.Contains([]string{"https", "http", "mailto", "tel"}, u.Scheme)) {
+		v.invalid(key, "must start with https://, http://, mailto: or tel:")
 	}
 }

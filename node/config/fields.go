@@ -42,7 +42,11 @@ func (f Field) Flag() string {
 // Fields lists every setting in the order of the sample file.
 func Fields() []Field { return fields }
 
-var fields = slices.Concat(nodeFields, httpsFields, meshFields, roomFields, audioFields, limitFields, ingressFields, featureFields, historyFields, recordFields, transcribeFields, meetingsFields, signInFields, brandFields, sipAndLogFields)
+var fields = slices.Concat(
+	nodeFields, httpsFields, meshFields, roomFields, audioFields, limitFields, ingressFields, featureFields,
+	historyFields, recordFields, transcribeFields, meetingsFields, signInFields, brandFields, accessibilityFields,
+	securityTxtFields, sipAndLogFields,
+)
 
 var nodeFields = []Field{
 	{
@@ -351,6 +355,9 @@ var sections = map[string]string{
 	"meetings":       "Built-in meeting service. Use the same settings on all nodes.",
 	"meetings.brand": "Name, look and links of the service.",
 	"meetings.oidc":  "Sign-in by OpenID Connect.",
+
+	"meetings.accessibility": "The accessibility status and statement.",
+	"meetings.security_txt":  "The file /.well-known/security.txt (RFC 9116).",
 	"record.s3":      "Default storage. Its bucket, prefix and endpoint must be identical on all nodes.",
 	"record":         "Recordings. Composite recordings of several participants require ffmpeg on this node.",
 

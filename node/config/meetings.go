@@ -19,6 +19,9 @@ type Meetings struct {
 	ChatFileMB             uint32   `yaml:"chat_file_mb"`
 	OIDC                   OIDC     `yaml:"oidc"`
 	Brand                  Brand    `yaml:"brand"`
+
+	Accessibility Accessibility `yaml:"accessibility"`
+	SecurityTxt   SecurityTxt   `yaml:"security_txt"`
 }
 
 // MeetingsURL returns the origin at which users reach the meeting service.
@@ -49,7 +52,10 @@ const (
 	maxSignInS     = 90 * 24 * 3600
 )
 
-var defaultMeetings = Meetings{PerUser: 50, ExpiryDays: 400, RecordingRetentionDays: 30, OIDC: OIDC{Profile: StandardOIDC, SessionS: 12 * 3600}}
+var defaultMeetings = Meetings{
+	PerUser: 50, ExpiryDays: 400, RecordingRetentionDays: 30, OIDC: OIDC{Profile: StandardOIDC, SessionS: 12 * 3600},
+	Accessibility: Accessibility{Status: NotCompliant},
+}
 
 var meetingsFields = []Field{
 	{
@@ -115,6 +121,8 @@ func (v *validation) meetings() {
 		v.invalid("meetings.chat_file_mb", "%d must be at most %d", m.ChatFileMB, maxChatFileMB)
 	}
 	v.brand(m.Brand)
+	v.accessibility(m.Accessibility, m.Brand.AccessibilityURL != "")
+	v.securityTxt(m.SecurityTxt)
 	if m.OIDC.Issuer != "" {
 		v.oidc(m.OIDC)
 	}

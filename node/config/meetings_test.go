@@ -32,6 +32,37 @@ func TestMeetingsValidation(t *testing.T) {
 	}
 }
 
+func TestStatementAndSecurityContactValidation(t *testing.T) {
+	const valid = `contacts: ["mailto:a@example.org"], expires: 2028-01-01`
+	for _, tt := range [][2]string{
+		{`accessibility: {status: partial, audit: "82%", date: 2027-03-01, contact_url: "tel:+33199001234"}`, ""},
+		{`accessibility: {status: full}, brand: {accessibility_url: "https://example.org"}`, ""},
+		{`accessibility: {status: full}`, "accessibility.status"},
+		{`accessibility: {status: conforme}`, "accessibility.status"},
+		{`accessibility: {date: 01/03/2027}`, "accessibility.date"},
+		{`accessibility: {contact_url: "javascript:alert(1)"}`, "accessibility.contact_url"},
+		{`accessibility: {plan_url: example.org}`, "accessibility.plan_url"},
+		{`security_txt: {` + valid + `, languages: [fr, nl-BE], policy_url: "https://example.org"}`, ""},
+		{`security_txt: {contacts: ["mailto:a@example.org"]}`, "security_txt.expires"},
+		{`security_txt: {expires: 2028-01-01}`, "security_txt.contacts"},
+		{`security_txt: {contacts: [a@example.org], expires: 2028-01-01}`, "security_txt.contacts"},
+		{`security_txt: {contacts: ["mailto:a@example.org\nPolicy: x"], expires: 2028-01-01}`, "security_txt.contacts"},
+		{`security_txt: {` + valid + `, languages: ["fr, en"]}`, "security_txt.languages"},
+		{`security_txt: {` + valid + `, encryption_url: "http://example.org"}`, "security_txt.encryption_url"},
+	} {
+		text, wrong := tt[0], tt[1]
+		c, err := Parse("node.yaml", []byte("meetings: {enabled: true, "+text+"}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		v := &validation{c: c}
+		v.meetings()
+		if len(v.errs) != min(1, len(wrong)) || wrong != "" && !strings.Contains(v.errs[0].Error(), "meetings."+wrong) {
+			t.Errorf("%s: %v", text, v.errs)
+		}
+	}
+}
+
 func TestDevAllowsChatFilesUnlessTheyAreTurnedOff(t *testing.T) {
 	for text, want := range map[string]int64{"": 25_000_000, "chat_file_mb: 0": 0, "chat_file_mb: 3": 3_000_000} {
 		c, err := Parse("node.yaml", []byte("meetings: {"+text+"}"))

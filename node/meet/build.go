@@ -148,8 +148,8 @@ func (s *Service) serve() {
 	s.polls.Serve()
 	s.councils.Serve()
 	s.streams.Serve()
-	current := func() config.Brand { return d.Config.Current().Meetings.Brand }
+	current := func() config.Meetings { return d.Config.Current().Meetings }
 	brand.Serve(d.HTTP, current)
 	d.Problems(s.api.Checker.SignIn.Problems)
-	d.Problems(func() []*adminpb.Problem { return brand.Problems(d.Config.Name, current()) })
+	d.Problems(func() []*adminpb.Problem { return brand.Problems(d.Config.Name, current(), time.Now()) })
 }

@@ -53,6 +53,7 @@ func (s *Service) session(c *webapi.Call) (any, error) {
 	session := map[string]any{
 		"provider": provider, "user": user, "may_create": s.mayCreate(c), "subtitles": subtitles, "minutes": minutes,
 		"unverified": unverified, "brand": brand.ViewOf(cfg.Brand), "speech": abilities,
+		"accessibility": brand.StatementOf(cfg),
 	}
 	if limit := s.deps.Config.Current().ChatFileBytes(); limit > 0 {
 		session["chat_file_bytes"] = limit

@@ -31,6 +31,7 @@ func ServePages(mux *http.ServeMux, page http.Handler) {
 	}
 	mux.Handle("GET "+HomePath+"{$}", page)
 	mux.Handle("GET "+HomePath+"guide", page)
+	mux.Handle("GET "+HomePath+"accessibility", page)
 	for _, home := range []string{HomePath, strings.ToUpper(HomePath)} {
 		mux.HandleFunc("GET "+home+"{id}/{link...}", unlisted)
 	}

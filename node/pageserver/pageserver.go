@@ -37,10 +37,10 @@ type Server struct {
 	transport *http.Transport
 }
 
-// forwardedRoutes are all that the page requests besides its own files.
+// forwardedRoutes are all that the page requests besides its own files, and security.txt.
 var forwardedRoutes = []string{
 	"GET /m/api/", "POST /m/api/", "PATCH /m/api/", "DELETE /m/api/", "GET /m/logo", signInPrefix,
-	"GET " + brand.BackgroundsPath + "{index}",
+	"GET " + brand.BackgroundsPath + "{index}", "GET " + brand.SecurityTxtPath,
 	"GET /rtc", "/rtc/", "GET /regions.json", "GET /links.json", "GET /unresponsive.json",
 }
 

@@ -65,7 +65,7 @@ func TestPageAndScriptsNeverComeFromANode(t *testing.T) {
 	if !strings.Contains(strings.Join(bundles, " "), "/cipher") {
 		t.Fatalf("the page names no worker among %q", bundles)
 	}
-	for _, path := range append(bundles, "/m/", "/m/guide") {
+	for _, path := range append(bundles, "/m/", "/m/guide", "/m/accessibility") {
 		if response, _ := get(t, server, path); response.StatusCode != http.StatusOK {
 			t.Errorf("%s: %s", path, response.Status)
 		}

@@ -307,6 +307,8 @@ async function replay({ host, latecomer, models }) {
   await host.sees(".excerpt", host.texts.transcriptDeleted);
   await latecomer.page.goto(`${ORIGIN}/m/guide`);
   await latecomer.check("guide", "#guide img");
+  await latecomer.page.goto(ORIGIN + await latecomer.page.getAttribute("#accessibility-status", "href"));
+  await latecomer.check("statement", "#accessibility", latecomer.texts.statementNoAudit);
 
   await host.page.route(`${ORIGIN}/**`, (route) => route.abort());
   const [download] = await Promise.all([host.page.waitForEvent("download"), host.press("[data-kind=recording] .download")]);

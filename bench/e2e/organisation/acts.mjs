@@ -5,6 +5,7 @@ import path from "node:path";
 import { assert, until } from "../lib/check.mjs";
 import { logOutAtProvider } from "./logout.mjs";
 import { startKeycloak, startLemonLDAP } from "./providers.mjs";
+import { publishStatements } from "./review.mjs";
 import { says, TownHall } from "./townhall.mjs";
 
 const REGIONS = ["paris", "lyon", "marseille"];
@@ -14,7 +15,7 @@ const LOGO = '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 2 2"><path d=
 const filesWith = (pattern, ...where) => spawnSync("grep", ["-rliaE", pattern, ...where], { encoding: "utf8" }).stdout;
 
 async function lemonLDAP(ctx) {
-  const hall = await TownHall.open(ctx, startLemonLDAP, ["paris"], { creator_domains: ["badwolf.org"] });
+  const hall = ctx.hall = await TownHall.open(ctx, startLemonLDAP, ["paris"], { creator_domains: ["badwolf.org"] });
   says(await hall.run("paris", "doctor", "-c", hall.configFile("paris")), "does not reject this client");
   says(await hall.testSignIn("rtyler"), "Create meetings: no", "trust_email");
   await hall.configure(({ oidc }) => (oidc.trust_email = true));
@@ -157,7 +158,10 @@ const act = (name, cases) => ({
 });
 
 export default [
-  act("lemonldap", { "the test sign-in names the missing setting, with which a user creates a meeting": lemonLDAP }),
+  act("lemonldap", {
+    "the test sign-in names the missing setting, with which a user creates a meeting": lemonLDAP,
+    "the accessibility statement and security.txt follow their settings": publishStatements,
+  }),
   act("keycloak", {
     "the manual's rules work, and they and the brand apply on reload": keycloak,
     "an owner names a co-organiser, who takes the meeting over and gives it back": organise,

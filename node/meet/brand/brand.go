@@ -1,5 +1,5 @@
-// Package brand gives the pages an organisation's name, logo, links, colour (color.go) and virtual backgrounds
-// (backgrounds.go).
+// Package brand presents the organisation that runs the service: its name, logo and links, its colour (color.go), its
+// virtual backgrounds (backgrounds.go), its accessibility statement (accessibility.go) and its security.txt.
 package brand
 
 import (
@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"time"
 
 	"maille/node/config"
 	adminpb "maille/proto/admin"
@@ -38,12 +39,17 @@ func ViewOf(b config.Brand) View {
 	return v
 }
 
-// Serve registers the routes of the logo and the backgrounds. Their files are read for each request, so they can be
-// replaced.
-func Serve(mux *http.ServeMux, current func() config.Brand) {
-	mux.HandleFunc("GET "+logoPath, func(w http.ResponseWriter, r *http.Request) { serveLogo(w, r, current().Logo) })
+// Serve registers the routes of the logo, the backgrounds and security.txt. Files are read for each request, so they
+// can be replaced.
+func Serve(mux *http.ServeMux, current func() config.Meetings) {
+	mux.HandleFunc("GET "+logoPath, func(w http.ResponseWriter, r *http.Request) {
+		serveLogo(w, r, current().Brand.Logo)
+	})
+	mux.HandleFunc("GET "+SecurityTxtPath, func(w http.ResponseWriter, r *http.Request) {
+		serveSecurityTxt(w, r, current().SecurityTxt)
+	})
 	mux.HandleFunc("GET "+BackgroundsPath+"{index}", func(w http.ResponseWriter, r *http.Request) {
-		serveBackground(w, r, current().Backgrounds)
+		serveBackground(w, r, current().Brand.Backgrounds)
 	})
 }
 
@@ -58,9 +64,10 @@ func serveLogo(w http.ResponseWriter, r *http.Request, file string) {
 	http.ServeFile(w, r, file)
 }
 
-// Problems reports the files that a node cannot serve.
-func Problems(node string, b config.Brand) (problems []*adminpb.Problem) {
-	if f, err := os.Open(cmp.Or(b.Logo, os.DevNull)); err == nil {
+// Problems reports the files that a node cannot serve, and a security.txt that is about to expire.
+func Problems(node string, m config.Meetings, now time.Time) []*adminpb.Problem {
+	problems := securityTxtProblems(node, m.SecurityTxt, now)
+	if f, err := os.Open(cmp.Or(m.Brand.Logo, os.DevNull)); err == nil {
 		_ = f.Close()
 	} else {
 		problems = append(problems, &adminpb.Problem{
@@ -68,7 +75,7 @@ func Problems(node string, b config.Brand) (problems []*adminpb.Problem) {
 			Next: "correct meetings.brand.logo, or copy the file to this node",
 		})
 	}
-	for _, file := range b.Backgrounds {
+	for _, file := range m.Brand.Backgrounds {
 		if _, err := checkBackground(file); err != nil {
 			problems = append(problems, &adminpb.Problem{
 				Node: node, Text: "a background is not offered: " + err.Error(),

@@ -10,7 +10,8 @@ import { isEncrypted, meetingIn, repair } from "./client/links.js";
 import { noteSignIn, takeReturnPath } from "./client/tab.js";
 import { joinNow, showJoin } from "./join.js";
 import { Account } from "./state/account.js";
-import { GUIDE, HOME } from "./state/context.js";
+import { ACCESSIBILITY, GUIDE, HOME } from "./state/context.js";
+import { showAccessibility } from "./ui/accessibility.js";
 import { showActivities } from "./ui/activities.js";
 import { applyBrand } from "./ui/brand.js";
 import { showGuide } from "./ui/guide.js";
@@ -77,6 +78,7 @@ async function showRoute() {
  */
 function screenAt(path) {
   if (path === GUIDE) return showGuide;
+  if (path === ACCESSIBILITY) return showAccessibility;
   if (path.startsWith(`${HOME}shared/`)) return showSharedFiles;
   return path === HOME ? showHome : showMeeting;
 }

@@ -13,7 +13,20 @@ import { isEncrypted, leadsElsewhere } from "./links.js";
  * @property {boolean} minutes whether a language model is configured
  * @property {boolean} [unverified] the rules need an address that the provider has not verified
  * @property {Brand} [brand]
+ * @property {AccessibilityStatement} [accessibility] v1.3.0 sends none
  * @property {number} [chat_file_bytes] the largest file in the chat, if the operator allows any
+ */
+
+/**
+ * The settings under meetings.accessibility.
+ * @typedef {object} AccessibilityStatement
+ * @property {"none" | "partial" | "full"} status
+ * @property {string} [organisation]
+ * @property {string} [contact_url]
+ * @property {string} [date]
+ * @property {string} [audit]
+ * @property {string[]} [barriers]
+ * @property {string} [plan_url]
  */
 
 /**

@@ -3,7 +3,7 @@
 
 /** @import { Meeting, MeetingClient, Session } from "../client/api.js" */
 
-export const HOME = "/m/", GUIDE = "/m/guide";
+export const HOME = "/m/", GUIDE = "/m/guide", ACCESSIBILITY = "/m/accessibility";
 
 /**
  * @typedef {object} Context

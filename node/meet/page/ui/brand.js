@@ -4,9 +4,10 @@ import { catalogue, t } from "../../../web/page/i18n.js";
 import { backgrounds } from "../../../web/page/media/effects/backgrounds.js";
 import { h } from "../../../web/page/ui/elements.js";
 import { icon } from "../../../web/page/ui/widgets.js";
-import { HOME } from "../state/context.js";
+import { ownStatement, statementOf } from "../state/accessibility.js";
+import { ACCESSIBILITY, HOME } from "../state/context.js";
 
-/** @import { Brand } from "../client/api.js" */
+/** @import { Brand, Session } from "../client/api.js" */
 
 /**
  * Applies what no view draws: the product's name in the texts, the accent colours, the backgrounds and the tab's icon.
@@ -29,8 +30,12 @@ export const logo = ({ logo: image }) =>
     image ? h("img", { src: image, alt: "" }) : icon("knot"), t("product"));
 
 /**
- * A new tab keeps a guest's place in the waiting room.
- * @param {Brand} brand
+ * A new tab keeps a guest's place in the waiting room. The RGAA prescribes the French wording of the last link.
+ * @param {Session} session
  */
-export const brandLinks = ({ links = [] }) =>
-  links.map(([kind, href]) => h("a", { href, target: "_blank" }, t(`link_${kind}`)));
+export const brandLinks = (session) => [
+  (session.brand?.links ?? []).filter(([kind]) => kind !== "accessibility")
+    .map(([kind, href]) => h("a", { href, target: "_blank" }, t(`link_${kind}`))),
+  h("a", { id: "accessibility-status", href: ownStatement(session) ?? ACCESSIBILITY, target: "_blank" },
+    t(`accessibility_${statementOf(session).status}`)),
+];

@@ -33,7 +33,7 @@ export function mountShell(account) {
       current.state.view?.(),
       h("footer", { id: "site-links", class: "row" }, session && [
         h("a", { href: GUIDE, target: "_blank" }, t("guide")),
-        brandLinks(brand),
+        brandLinks(session),
         hint(t("translationNote"), { class: "hint translation" }),
       ]),
       h("p", { class: "quiet", "aria-live": "assertive" }, current.state.announcement),
