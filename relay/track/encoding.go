@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"maille/relay"
+	"maille/relay/ring"
 )
 
 const (
@@ -46,7 +47,7 @@ type encoding struct {
 	packets, bytes, keyframes, duplicates atomic.Uint64
 
 	mu     sync.Mutex // guards the fields below
-	ring   *ring      // nil before the first packet and after the track is closed
+	ring   *ring.Ring // nil before the first packet and after the track is closed
 	gop    group
 	cost   keyframeCost
 	nacks  *upstreamNACKs // nil before the first missing packet
@@ -85,18 +86,18 @@ func (g *group) replayable(now int64) bool {
 
 // put stores the packet in the ring, updates the keyframe state and releases the packets that can no longer be used. The
 // caller must hold deliverMu.
-func (e *encoding) put(p *relay.Packet, size int) putVerdict {
+func (e *encoding) put(p *relay.Packet, size int) ring.Verdict {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.closed {
-		return putLate
+		return ring.Late
 	}
 	if e.ring == nil {
-		e.ring = newRing(size, ringAge)
+		e.ring = ring.New(size, ringAge)
 	}
 	previous, started := e.ring.Newest()
 	verdict := e.ring.Put(p)
-	if verdict != putFresh && verdict != putFilled {
+	if verdict != ring.Fresh && verdict != ring.Filled {
 		return verdict
 	}
 	e.cost.record(p)

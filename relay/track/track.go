@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 
 	"maille/relay"
+	"maille/relay/ring"
 )
 
 const (
@@ -168,11 +169,11 @@ func (t *Track) accept(p *relay.Packet) (fresh, muted bool) {
 // Delivery.Since. The caller must hold e.deliverMu.
 func (t *Track) deliver(e *encoding, p *relay.Packet, since int64) bool {
 	switch e.put(p, t.ringSize()) {
-	case putDuplicate:
+	case ring.Duplicate:
 		e.duplicates.Add(1)
 		t.drops.Add(relay.DropDuplicate)
 		return false
-	case putLate:
+	case ring.Late:
 		t.drops.Add(relay.DropLate)
 		return false
 	}

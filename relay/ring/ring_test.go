@@ -1,4 +1,4 @@
-package track
+package ring
 
 import (
 	"testing"
@@ -13,7 +13,7 @@ import (
 const second = 1e9
 
 // put inserts a packet as a track does: the ring retains it and the caller releases its own reference.
-func put(r *ring, seq uint16, change func(*relay.Packet)) putVerdict {
+func put(r *Ring, seq uint16, change func(*relay.Packet)) Verdict {
 	p := relay.NewPacket()
 	defer p.Release()
 	p.Seq = seq
@@ -27,7 +27,7 @@ func at(ns int64) func(*relay.Packet)    { return func(p *relay.Packet) { p.Arri
 func ssrc(s uint32) func(*relay.Packet)  { return func(p *relay.Packet) { p.SSRC = s } }
 func after(n uint16) func(*relay.Packet) { return func(p *relay.Packet) { p.Omitted = n } }
 
-func has(r *ring, seq uint16) bool {
+func has(r *Ring, seq uint16) bool {
 	p := r.Get(seq)
 	if p == nil {
 		return false
@@ -41,35 +41,30 @@ func TestVerdicts(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		in   []int // relative to base
-		want []putVerdict
+		want []Verdict
 		lost uint64
 	}{
-		{"in order", []int{0, 1, 2, 3, 4, 5, 6, 7}, []putVerdict{0, 0, 0, 0, 0, 0, 0, 0}, 0},
-		{"reordered", []int{0, 2, 1, 4, 3}, []putVerdict{putFresh, putFresh, putFilled, putFresh, putFilled}, 0},
-		{"before the first", []int{5, 4, 6, 0}, []putVerdict{putFresh, putFilled, putFresh, putFilled}, 3},
-		{
-			"duplicates",
-			[]int{0, 0, 1, 0, 1},
-			[]putVerdict{putFresh, putDuplicate, putFresh, putDuplicate, putDuplicate},
-			0,
-		},
-		{"lost", []int{0, 3, 10}, []putVerdict{putFresh, putFresh, putFresh}, 8},
-		{"repaired", []int{0, 3, 10, 2, 1}, []putVerdict{putFresh, putFresh, putFresh, putFilled, putFilled}, 6},
-		{"too late", []int{0, 16, 0, 1}, []putVerdict{putFresh, putFresh, putLate, putFilled}, 14},
-		{"leap within bounds", []int{0, 3000, 2999}, []putVerdict{putFresh, putFresh, putFilled}, 2998},
-		{"leap alone", []int{0, 3001, 1}, []putVerdict{putFresh, putLate, putFresh}, 0},
-		{"leap confirmed", []int{0, 9000, 9001, 9002}, []putVerdict{putFresh, putLate, putFresh, putFresh}, 0},
-		{"back confirmed", []int{0, -9000, -8999, -9001}, []putVerdict{putFresh, putLate, putFresh, putFilled}, 1},
+		{"in order", []int{0, 1, 2, 3, 4, 5, 6, 7}, []Verdict{0, 0, 0, 0, 0, 0, 0, 0}, 0},
+		{"reordered", []int{0, 2, 1, 4, 3}, []Verdict{Fresh, Fresh, Filled, Fresh, Filled}, 0},
+		{"before the first", []int{5, 4, 6, 0}, []Verdict{Fresh, Filled, Fresh, Filled}, 3},
+		{"duplicates", []int{0, 0, 1, 0, 1}, []Verdict{Fresh, Duplicate, Fresh, Duplicate, Duplicate}, 0},
+		{"lost", []int{0, 3, 10}, []Verdict{Fresh, Fresh, Fresh}, 8},
+		{"repaired", []int{0, 3, 10, 2, 1}, []Verdict{Fresh, Fresh, Fresh, Filled, Filled}, 6},
+		{"too late", []int{0, 16, 0, 1}, []Verdict{Fresh, Fresh, Late, Filled}, 14},
+		{"leap within bounds", []int{0, 3000, 2999}, []Verdict{Fresh, Fresh, Filled}, 2998},
+		{"leap alone", []int{0, 3001, 1}, []Verdict{Fresh, Late, Fresh}, 0},
+		{"leap confirmed", []int{0, 9000, 9001, 9002}, []Verdict{Fresh, Late, Fresh, Fresh}, 0},
+		{"back confirmed", []int{0, -9000, -8999, -9001}, []Verdict{Fresh, Late, Fresh, Filled}, 1},
 		{
 			"leaps to and fro",
 			[]int{0, 32767, 1, 32767, 2, -32768, 3},
-			[]putVerdict{putFresh, putLate, putFresh, putLate, putFresh, putLate, putFresh},
+			[]Verdict{Fresh, Late, Fresh, Late, Fresh, Late, Fresh},
 			0,
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			r := newRing(16, second)
-			var got []putVerdict
+			r := New(16, second)
+			var got []Verdict
 			for _, in := range tt.in {
 				got = append(got, put(r, uint16(base+in), nil))
 			}
@@ -85,11 +80,11 @@ func TestVerdicts(t *testing.T) {
 
 // A jump of any size is accepted if it is fully accounted for by omitted packets.
 func TestJumpOverOmittedPackets(t *testing.T) {
-	r := newRing(16, second)
+	r := New(16, second)
 	put(r, 65000, nil)
 	for _, ahead := range []uint16{17, 3001, 20000, 32767} {
 		newest, _ := r.Newest()
-		if got := put(r, newest+ahead, after(ahead-1)); got != putFresh {
+		if got := put(r, newest+ahead, after(ahead-1)); got != Fresh {
 			t.Errorf("%d ahead: %d", ahead, got)
 		}
 		if r.Lost() != 0 {
@@ -102,28 +97,28 @@ func TestJumpOverOmittedPackets(t *testing.T) {
 func TestAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		size := 1 << rapid.IntRange(1, 6).Draw(t, "log size")
-		r := newRing(size, second)
+		r := New(size, second)
 		seen := map[int64]bool{}
 		first, newest, suspect := int64(0), int64(0), int64(0)
 		next := rapid.Int64Range(1<<16, 1<<17).Draw(t, "start")
 		for i, step := range rapid.SliceOfN(rapid.Int64Range(-int64(size)-3, 6), 1, 300).Draw(t, "steps") {
 			ext := next + step
 			verdict := put(r, uint16(ext), nil)
-			var want putVerdict
+			var want Verdict
 			switch {
 			case i == 0:
 				first, newest = ext, ext
 			case ext > newest:
 				newest = ext
 			case ext <= newest-int64(size):
-				want = putLate
+				want = Late
 			case seen[ext]:
-				want = putDuplicate
+				want = Duplicate
 			default:
-				want = putFilled
+				want = Filled
 			}
-			if want == putLate && ext == suspect+1 {
-				if verdict != putFresh {
+			if want == Late && ext == suspect+1 {
+				if verdict != Fresh {
 					t.Fatalf("step %d: %d after %d: two in a row did not begin anew", i, ext, suspect)
 				}
 				return
@@ -131,7 +126,7 @@ func TestAgainstModel(t *testing.T) {
 			if verdict != want {
 				t.Fatalf("step %d: %d after %d: %v, want %v", i, ext, newest, verdict, want)
 			}
-			if want == putLate {
+			if want == Late {
 				suspect = ext
 				continue
 			}
@@ -152,17 +147,17 @@ func TestAgainstModel(t *testing.T) {
 }
 
 func TestAge(t *testing.T) {
-	r := newRing(64, second)
+	r := New(64, second)
 	put(r, 1, at(0))
 	put(r, 2, at(second/2))
 	put(r, 4, at(second+1))
 	if has(r, 1) || !has(r, 2) || !has(r, 4) {
 		t.Fatal("only the oldest is past its age")
 	}
-	if put(r, 1, at(second+1)) != putDuplicate {
+	if put(r, 1, at(second+1)) != Duplicate {
 		t.Fatal("a duplicate of an expired packet was not detected")
 	}
-	if put(r, 3, at(second+1)) != putFilled {
+	if put(r, 3, at(second+1)) != Filled {
 		t.Fatal("the gap is still open")
 	}
 	put(r, 5, at(10*second))
@@ -172,10 +167,10 @@ func TestAge(t *testing.T) {
 }
 
 func TestNewSSRCRestartsRing(t *testing.T) {
-	r := newRing(16, second)
+	r := New(16, second)
 	put(r, 10, ssrc(1))
 	put(r, 12, ssrc(1))
-	if put(r, 11, ssrc(2)) != putFresh {
+	if put(r, 11, ssrc(2)) != Fresh {
 		t.Fatal("another SSRC has its own numbers")
 	}
 	if has(r, 10) || has(r, 12) || !has(r, 11) {
@@ -187,7 +182,7 @@ func TestNewSSRCRestartsRing(t *testing.T) {
 }
 
 func TestOmitted(t *testing.T) {
-	r := newRing(16, second)
+	r := New(16, second)
 	put(r, 65534, nil)
 	put(r, 2, after(2)) // 65535 is lost; 0 and 1 were omitted
 	if r.Lost() != 1 || !r.Omitted(0) || !r.Omitted(1) || r.Omitted(65535) || r.Omitted(2) {
@@ -196,16 +191,16 @@ func TestOmitted(t *testing.T) {
 	if r.Lacks(0) || r.Lacks(1) || !r.Lacks(65535) {
 		t.Fatal("only what was lost is lacking")
 	}
-	if put(r, 1, nil) != putFilled || !has(r, 1) || r.Lost() != 1 || r.Omitted(1) {
+	if put(r, 1, nil) != Filled || !has(r, 1) || r.Lost() != 1 || r.Omitted(1) {
 		t.Fatal("an omitted packet that arrived anyway was not stored")
 	}
-	if put(r, 20, after(65535)) != putFresh || r.Lost() != 1+2 {
+	if put(r, 20, after(65535)) != Fresh || r.Lost() != 1+2 {
 		t.Fatalf("lost %d: omitted packets must be recorded only within the ring's window", r.Lost())
 	}
 }
 
 func TestLacks(t *testing.T) {
-	r := newRing(16, second)
+	r := New(16, second)
 	if r.Lacks(5) {
 		t.Fatal("an empty ring lacks nothing")
 	}
@@ -220,7 +215,7 @@ func TestLacks(t *testing.T) {
 
 // In the steady state, every packet returns to the pool. A leaked reference would show up as one allocation per packet.
 func TestNothingLeaks(t *testing.T) {
-	r := newRing(16, second)
+	r := New(16, second)
 	var seq uint16
 	step := func() {
 		seq += 1 + seq%3
@@ -238,7 +233,7 @@ func TestNothingLeaks(t *testing.T) {
 func FuzzRing(f *testing.F) {
 	f.Add([]byte{0, 1, 0, 0, 0, 3, 9, 0})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		r := newRing(8, second)
+		r := New(8, second)
 		for ; len(b) >= 4; b = b[4:] {
 			put(r, uint16(b[0])<<8|uint16(b[1]), func(p *relay.Packet) {
 				p.SSRC, p.Omitted, p.Arrived = uint32(b[2]>>7), uint16(b[2]&0x7f)*uint16(b[3]), int64(b[3])*second/16

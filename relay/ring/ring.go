@@ -1,4 +1,10 @@
-package track
+// Package ring buffers the most recent packets of one encoding. The buffer lets the nearest node answer NACKs and
+// replay everything since the last keyframe to a new subscriber.
+//
+// A ring limits the number and age of its packets, detects duplicate and late packets, and counts lost packets
+// correctly despite sequence number wraparound and reordering (RFC 3550 appendix A.1). For any sequence number,
+// handling a packet costs at most one pass over the ring.
+package ring
 
 import (
 	"math/bits"
@@ -6,34 +12,27 @@ import (
 	"maille/relay"
 )
 
-// This file buffers the most recent packets of one encoding. The buffer lets the nearest node answer NACKs and
-// replay everything since the last keyframe to a new subscriber.
-//
-// A ring limits the number and age of its packets, detects duplicate and late packets, and counts lost packets
-// correctly despite sequence number wraparound and reordering (RFC 3550 appendix A.1). For any sequence number,
-// handling a packet costs at most one pass over the ring.
-
-// putVerdict is the result of Put, which depends on the packet's sequence number.
-type putVerdict uint8
+// Verdict is the result of Put, which depends on the packet's sequence number.
+type Verdict uint8
 
 const (
-	putFresh     putVerdict = iota // stored: newer than all earlier packets
-	putFilled                      // stored: a late or retransmitted packet that fills a gap
-	putDuplicate                   // not stored: already received
-	putLate                        // not stored: too old for the ring, or too far ahead
+	Fresh     Verdict = iota // stored: newer than all earlier packets
+	Filled                   // stored: a late or retransmitted packet that fills a gap
+	Duplicate                // not stored: already received
+	Late                     // not stored: too old for the ring, or too far ahead
 )
 
 // maxJump is the largest forward jump in sequence numbers that is accepted within a stream (MAX_DROPOUT in RFC 3550
 // appendix A.1). A larger jump restarts the ring, but only if the next packet continues from it.
 const maxJump = 3000
 
-// The ring restarts after a pause of ringIdleTimeout nanoseconds, because the sequence numbers may have wrapped in the
+// The ring restarts after a pause of idleTimeout nanoseconds, because the sequence numbers may have wrapped in the
 // meantime. Silent speakers and unwatched encodings can pause for minutes.
-const ringIdleTimeout = 10 * 1e9
+const idleTimeout = 10 * 1e9
 
-// ring holds packets of one sequence space. It is not safe for concurrent use.
-type ring struct {
-	slots []ringSlot
+// Ring holds packets of one sequence space. It is not safe for concurrent use.
+type Ring struct {
+	slots []slot
 	mask  int64
 	age   int64 // maximum packet age in nanoseconds
 
@@ -53,9 +52,8 @@ type ring struct {
 	suspicious bool
 }
 
-// ringSlot holds one packet. It keeps the sequence number after the packet expires, so that duplicates are still
-// detected.
-type ringSlot struct {
+// slot holds one packet. It keeps the sequence number after the packet expires, so that duplicates are still detected.
+type slot struct {
 	p       *relay.Packet
 	ext     uint32 // low bits of the extended sequence number, which keep a slot at 16 bytes
 	used    bool
@@ -63,21 +61,21 @@ type ringSlot struct {
 }
 
 // is reports whether the slot belongs to an extended sequence number.
-func (s *ringSlot) is(ext int64) bool { return s.used && s.ext == uint32(ext) }
+func (s *slot) is(ext int64) bool { return s.used && s.ext == uint32(ext) }
 
-// newRing returns a ring that holds at least size packets (rounded up to a power of two) and keeps each for at most age
+// New returns a ring that holds at least size packets (rounded up to a power of two) and keeps each for at most age
 // nanoseconds after its arrival.
-func newRing(size int, age int64) *ring {
+func New(size int, age int64) *Ring {
 	n := 1 << bits.Len(uint(max(size, 2)-1))
-	return &ring{slots: make([]ringSlot, n), mask: int64(n - 1), age: age}
+	return &Ring{slots: make([]slot, n), mask: int64(n - 1), age: age}
 }
 
-// Put stores and retains p if the verdict is putFresh or putFilled. It uses p.Arrived as the current time.
-func (r *ring) Put(p *relay.Packet) putVerdict {
+// Put stores and retains p if the verdict is Fresh or Filled. It uses p.Arrived as the current time.
+func (r *Ring) Put(p *relay.Packet) Verdict {
 	switch {
 	case !r.started:
 		r.start(p, 1<<16|int64(p.Seq))
-	case p.SSRC != r.ssrc || p.Arrived-r.arrived > ringIdleTimeout:
+	case p.SSRC != r.ssrc || p.Arrived-r.arrived > idleTimeout:
 		r.restart(p)
 	default:
 		ahead := r.Extend(p.Seq) - r.newest
@@ -88,7 +86,7 @@ func (r *ring) Put(p *relay.Packet) putVerdict {
 		if ahead > maxJump || ahead <= -int64(len(r.slots)) {
 			if !r.suspicious || p.Seq != r.suspect+1 {
 				r.suspect, r.suspicious = p.Seq, true
-				return putLate
+				return Late
 			}
 			r.restart(p)
 			break
@@ -97,20 +95,20 @@ func (r *ring) Put(p *relay.Packet) putVerdict {
 		return r.place(p, r.newest+ahead)
 	}
 	r.store(p, r.newest)
-	return putFresh
+	return Fresh
 }
 
-func (r *ring) place(p *relay.Packet, ext int64) putVerdict {
+func (r *Ring) place(p *relay.Packet, ext int64) Verdict {
 	s := &r.slots[ext&r.mask]
 	switch {
 	case !s.is(ext):
 		r.received++
 	case !s.omitted:
-		return putDuplicate
+		return Duplicate
 	}
-	verdict := putFilled
+	verdict := Filled
 	if ext > r.newest {
-		r.newest, verdict = ext, putFresh
+		r.newest, verdict = ext, Fresh
 	}
 	r.first = min(r.first, ext)
 	r.tail = min(r.tail, ext)
@@ -118,20 +116,20 @@ func (r *ring) place(p *relay.Packet, ext int64) putVerdict {
 	return verdict
 }
 
-func (r *ring) store(p *relay.Packet, ext int64) {
+func (r *Ring) store(p *relay.Packet, ext int64) {
 	s := &r.slots[ext&r.mask]
 	if s.p != nil {
 		s.p.Release()
 	}
 	p.Retain()
 	r.arrived = max(r.arrived, p.Arrived)
-	*s = ringSlot{p: p, ext: uint32(ext), used: true}
+	*s = slot{p: p, ext: uint32(ext), used: true}
 	r.omit(ext, int64(p.Omitted))
 	r.expire(p.Arrived)
 }
 
 // omit marks the n sequence numbers before ext as deliberately omitted.
-func (r *ring) omit(ext, n int64) {
+func (r *Ring) omit(ext, n int64) {
 	for i := int64(1); i <= n && ext-i >= r.first && ext-i > r.newest-int64(len(r.slots)); i++ {
 		s := &r.slots[(ext-i)&r.mask]
 		if s.is(ext - i) {
@@ -140,13 +138,13 @@ func (r *ring) omit(ext, n int64) {
 		if s.p != nil {
 			s.p.Release()
 		}
-		*s = ringSlot{ext: uint32(ext - i), used: true, omitted: true}
+		*s = slot{ext: uint32(ext - i), used: true, omitted: true}
 		r.received++
 	}
 }
 
 // expire releases packets that exceed the maximum age or whose sequence numbers are too far behind the newest one.
-func (r *ring) expire(now int64) {
+func (r *Ring) expire(now int64) {
 	reach := r.newest - r.mask
 	for n := 0; r.tail < reach && n < len(r.slots); n++ {
 		r.drop(r.tail)
@@ -158,7 +156,7 @@ func (r *ring) expire(now int64) {
 
 // ReleaseBefore releases packets in sequence order, up to the first one that arrived at time t or later. It keeps the
 // newest packet. Duplicates of released packets are still detected.
-func (r *ring) ReleaseBefore(t int64) {
+func (r *Ring) ReleaseBefore(t int64) {
 	for ; r.tail < r.newest; r.tail++ {
 		s := &r.slots[r.tail&r.mask]
 		if s.is(r.tail) && s.p != nil && s.p.Arrived >= t {
@@ -168,21 +166,21 @@ func (r *ring) ReleaseBefore(t int64) {
 	}
 }
 
-func (r *ring) drop(ext int64) {
+func (r *Ring) drop(ext int64) {
 	if s := &r.slots[ext&r.mask]; s.is(ext) && s.p != nil {
 		s.p.Release()
 		s.p = nil
 	}
 }
 
-func (r *ring) start(p *relay.Packet, ext int64) {
+func (r *Ring) start(p *relay.Packet, ext int64) {
 	r.started, r.ssrc, r.suspicious = true, p.SSRC, false
 	r.newest, r.tail, r.first, r.received = ext, ext, ext, 1
 }
 
 // restart starts a new sequence space at p. The new extended sequence numbers are far from the old ones, so no slot can
 // match both.
-func (r *ring) restart(p *relay.Packet) {
+func (r *Ring) restart(p *relay.Packet) {
 	lost := r.Lost()
 	r.Clear()
 	r.lost = lost
@@ -191,7 +189,7 @@ func (r *ring) restart(p *relay.Packet) {
 
 // Get returns the packet with the given sequence number, or nil if it is not stored. The caller must release the
 // packet.
-func (r *ring) Get(seq uint16) *relay.Packet {
+func (r *Ring) Get(seq uint16) *relay.Packet {
 	s := r.slot(seq)
 	if s == nil || s.p == nil {
 		return nil
@@ -201,7 +199,7 @@ func (r *ring) Get(seq uint16) *relay.Packet {
 }
 
 // Lacks reports whether the packet is within the ring's range but never arrived, which makes it worth a NACK.
-func (r *ring) Lacks(seq uint16) bool {
+func (r *Ring) Lacks(seq uint16) bool {
 	if !r.started {
 		return false
 	}
@@ -209,7 +207,7 @@ func (r *ring) Lacks(seq uint16) bool {
 	return behind > 0 && behind <= r.mask && r.slot(seq) == nil
 }
 
-func (r *ring) slot(seq uint16) *ringSlot {
+func (r *Ring) slot(seq uint16) *slot {
 	if !r.started {
 		return nil
 	}
@@ -221,19 +219,19 @@ func (r *ring) slot(seq uint16) *ringSlot {
 }
 
 // Omitted reports whether the packet was deliberately omitted upstream.
-func (r *ring) Omitted(seq uint16) bool {
+func (r *Ring) Omitted(seq uint16) bool {
 	s := r.slot(seq)
 	return s != nil && s.omitted
 }
 
 // Extend returns the extended sequence number of a recent packet. It is positive, and increases across restarts.
-func (r *ring) Extend(seq uint16) int64 { return relay.ExtendSeq(r.newest, seq) }
+func (r *Ring) Extend(seq uint16) int64 { return relay.ExtendSeq(r.newest, seq) }
 
 // Newest returns the newest sequence number. It returns false if no packet has arrived yet.
-func (r *ring) Newest() (uint16, bool) { return uint16(r.newest), r.started }
+func (r *Ring) Newest() (uint16, bool) { return uint16(r.newest), r.started }
 
 // Lost returns the number of packets between the first and the newest that never arrived, for any reason.
-func (r *ring) Lost() uint64 {
+func (r *Ring) Lost() uint64 {
 	if !r.started {
 		return r.lost
 	}
@@ -241,11 +239,11 @@ func (r *ring) Lost() uint64 {
 }
 
 // Clear releases all packets but keeps the counters.
-func (r *ring) Clear() {
+func (r *Ring) Clear() {
 	for i := range r.slots {
 		if p := r.slots[i].p; p != nil {
 			p.Release()
 		}
-		r.slots[i] = ringSlot{}
+		r.slots[i] = slot{}
 	}
 }
