@@ -1,6 +1,7 @@
 package rtc
 
 import (
+	"maille/node/rtc/playout"
 	"maille/relay"
 	"maille/relay/leaky"
 )
@@ -12,7 +13,7 @@ type activeState struct {
 	repair       leaky.Bucket // retransmission budget in bytes; refills as bytes are sent, see resend
 	pending      pendingList
 	recentlySent recentSends
-	playout      playoutDelay
+	playout      playout.Delay
 	keyframeAt   int64 // arrival time of the latest keyframe that was sent
 
 	reported int64         // when the last sender report was sent

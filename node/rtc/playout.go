@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"maille/node/rtc/playout"
 	"maille/relay"
 )
 
@@ -43,7 +44,7 @@ func (s *Subscriber) endPlayoutDelay() {
 	}
 }
 
-// adaptsPlayout reports whether playoutDelay chooses the delay. A configured delay takes precedence.
+// adaptsPlayout reports whether package playout chooses the delay. A configured delay takes precedence.
 func (o *Options) adaptsPlayout() bool { return o.Libwebrtc && o.Playout == Playout{} }
 
 // adaptPlayout sets the playout delay for a new frame. The extension is not sent until a delay is needed. From then on
@@ -51,13 +52,13 @@ func (o *Options) adaptsPlayout() bool { return o.Libwebrtc && o.Playout == Play
 func (s *Subscriber) adaptPlayout(now int64, timestamp uint32) {
 	a := s.state()
 	delay := a.playout.Frame(now, timestamp)
-	if s.delay = s.delay || delay > playoutFloor; s.delay {
+	if s.delay = s.delay || delay > playout.Floor; s.delay {
 		a.writer.header.PlayoutDelay, _ = Playout{Min: time.Duration(delay)}.value(relay.Video)
 	}
 }
 
 // initialPlayout returns the extension's value until adaptPlayout sets it.
 func (o *Options) initialPlayout() uint32 {
-	value, _ := cmp.Or(o.Playout, Playout{Min: playoutFloor}).value(relay.Video)
+	value, _ := cmp.Or(o.Playout, Playout{Min: playout.Floor}).value(relay.Video)
 	return value
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/pion/webrtc/v4"
 
+	"maille/node/rtc/playout"
 	"maille/relay"
 )
 
@@ -90,7 +91,7 @@ func TestPlayoutDelayIsSentUntilClientReports(t *testing.T) {
 }
 
 func TestPlayoutDelayAdaptsToRepairs(t *testing.T) {
-	raised, _ := Playout{Min: playoutLimit}.value(relay.Video)
+	raised, _ := Playout{Min: playout.Limit}.value(relay.Video)
 	const floor, configured = 0x001fff, 0x003fff
 	for name, tt := range map[string]struct {
 		options               Options
