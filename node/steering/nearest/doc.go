@@ -1,5 +1,5 @@
 // Package nearest learns the RTT from each client network to each region, so that clients get the nearest region
-// without a list of networks. The decisions are pure: see evidence.go.
+// without a list of networks. Package estimate makes the decisions.
 //
 //  1. The media node stores one sample per session in a replicated table (learn.go).
 //  2. service.go: Service.Choose reads the entry node's copy of that table at each join.

@@ -6,6 +6,7 @@ import (
 
 	"maille/node/clientaddr"
 	"maille/node/signal"
+	"maille/node/steering/nearest/estimate"
 	"maille/placement"
 	adminpb "maille/proto/admin"
 )
@@ -24,7 +25,7 @@ func (s *Service) Explain(addr netip.Addr, req placement.Request) *adminpb.Regio
 	}
 	v, now := s.mesh.Placement().View(), s.deps.Cluster.Now()
 	estimates := s.evidence(network).Read(now, v, 0)
-	region, why := estimates.Choose(joinRequest{Entry: out.Region, Open: s.openRegions(v, req)})
+	region, why := estimates.Choose(estimate.Join{Entry: out.Region, Open: s.openRegions(v, req)})
 	out.Region, out.Reason, out.Note = region, string(reasons[why]), estimates.Unusable
 	for _, r := range estimates.Regions {
 		row := &adminpb.RegionEstimate{Region: r.Name, State: estimates.State(r), RttMs: milliseconds(r.RTT)}

@@ -7,6 +7,7 @@ import (
 	"maille/node/clientaddr"
 	"maille/node/quality/connevent"
 	"maille/node/rtc"
+	"maille/node/steering/nearest/estimate"
 	meshpb "maille/proto/mesh"
 )
 
@@ -81,7 +82,7 @@ func (s *Service) record(network netip.Prefix, identity string, sample *meshpb.R
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	sample.Client, sample.AtMs = uint32(clientNetworkOf(network, identity)), s.deps.Cluster.Now().UnixMilli()
+	sample.Client, sample.AtMs = uint32(estimate.ClientOf(network, identity)), s.deps.Cluster.Now().UnixMilli()
 	region := s.deps.Config.Region
 	if next := s.evidence(network).Add(region, sample); next != nil && s.write(network, region, next) {
 		s.metrics.count(sampled)

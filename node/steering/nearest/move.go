@@ -8,6 +8,7 @@ import (
 	"maille/node/config"
 	"maille/node/quality/connevent"
 	"maille/node/signal"
+	"maille/node/steering/nearest/estimate"
 	"maille/placement"
 )
 
@@ -25,7 +26,7 @@ const (
 func (s *Service) mayMove(e connevent.Event) bool {
 	switch e.Join.Placement {
 	case signal.PlacedByEntry, signal.PlacedByMeasurement, signal.PlacedByExploration:
-		return e.Kind == connevent.Sampled && e.Path.MinRTT >= moveGain &&
+		return e.Kind == connevent.Sampled && e.Path.MinRTT >= estimate.MoveGain &&
 			s.deps.Config.RegionLearning != config.LearnForJoins
 	}
 	return false
@@ -38,7 +39,7 @@ func (s *Service) move(j *signal.Join, network netip.Prefix, rtt time.Duration) 
 		return
 	}
 	v := s.mesh.Placement().View()
-	to := evidence.Read(s.deps.Cluster.Now(), v, clientNetworkOf(network, j.Identity)).Move(s.deps.Config.Region, rtt)
+	to := evidence.Read(s.deps.Cluster.Now(), v, estimate.ClientOf(network, j.Identity)).Move(s.deps.Config.Region, rtt)
 	if to == "" || !slices.Contains(s.openRegions(v, placement.Request{Room: j.Room, Region: to}), to) {
 		return
 	}

@@ -15,6 +15,7 @@ import (
 	"maille/node/feature"
 	"maille/node/room"
 	"maille/node/signal"
+	"maille/node/steering/nearest/estimate"
 	"maille/node/store"
 	"maille/placement"
 	meshpb "maille/proto/mesh"
@@ -36,7 +37,7 @@ const (
 )
 
 // An entry's ID is the network, a space and the region. An entry has about 150 bytes.
-var kind = store.Kind{Name: "network RTTs", Prefix: "rtt/", MaxEntries: 64_000, MaxBytes: 16 << 20, Life: evidenceLife}
+var kind = store.Kind{Name: "network RTTs", Prefix: "rtt/", MaxEntries: 64_000, MaxBytes: 16 << 20, Life: estimate.Life}
 
 // Service is safe for concurrent use.
 type Service struct {
@@ -88,14 +89,15 @@ func (s *Service) Close() error {
 
 func (s *Service) enabled() bool { return s.deps.Config.RegionLearning != config.LearnNothing }
 
-var reasons = map[choiceReason]signal.Placement{
-	reasonEntry: signal.PlacedByEntry, reasonMeasured: signal.PlacedByMeasurement,
-	reasonExploring: signal.PlacedByExploration,
+var reasons = map[estimate.Reason]signal.Placement{
+	estimate.Entry:     signal.PlacedByEntry,
+	estimate.Measured:  signal.PlacedByMeasurement,
+	estimate.Exploring: signal.PlacedByExploration,
 }
 
 // Choose returns the region of a client that connected to this node. It waits for neither a disk nor another node.
 func (s *Service) Choose(j *signal.Join, req placement.Request, mayExplore bool) (string, signal.Placement) {
-	join := joinRequest{Entry: s.deps.Config.Region}
+	join := estimate.Join{Entry: s.deps.Config.Region}
 	network := s.networkOf(j.RemoteAddr)
 	if !s.enabled() || !network.IsValid() || len(s.evidence(network)) == 0 {
 		return join.Entry, signal.PlacedByEntry
@@ -109,16 +111,16 @@ func (s *Service) Choose(j *signal.Join, req placement.Request, mayExplore bool)
 	defer s.mu.Unlock()
 	if mayExplore {
 		s.joins++
-		join.Recheck = s.joins%recheckPeriod == 0
+		join.Recheck = s.joins%estimate.RecheckPeriod == 0
 	}
 	evidence, now := s.evidence(network), s.deps.Cluster.Now()
-	estimates := evidence.Read(now, v, clientNetworkOf(network, j.Identity))
+	estimates := evidence.Read(now, v, estimate.ClientOf(network, j.Identity))
 	region, why := estimates.Choose(join)
-	if why == reasonExploring {
+	if why == estimate.Exploring {
 		if s.write(network, region, evidence.Try(region, now)) {
 			s.metrics.count(explored)
 		} else { // an unrecorded trial would not stop the next join from making one
-			region, why = estimates.Choose(joinRequest{Entry: join.Entry})
+			region, why = estimates.Choose(estimate.Join{Entry: join.Entry})
 		}
 	}
 	// Gossip takes seconds to drop a failed region, and a join gives up after a few unreachable nodes.
@@ -156,8 +158,8 @@ func (s *Service) openRegions(v view.Snapshot, req placement.Request) (regions [
 
 func entryID(network netip.Prefix, region string) string { return network.String() + " " + region }
 
-func (s *Service) evidence(network netip.Prefix) evidence {
-	evidence, prefix := make(evidence), entryID(network, "")
+func (s *Service) evidence(network netip.Prefix) estimate.Evidence {
+	evidence, prefix := make(estimate.Evidence), entryID(network, "")
 	for _, row := range s.table.List(prefix) {
 		evidence[strings.TrimPrefix(row.ID, prefix)] = row.Value
 	}

@@ -1,4 +1,4 @@
-package nearest
+package estimate
 
 import (
 	"cmp"
@@ -17,23 +17,23 @@ const (
 	distanceError = 10 * time.Millisecond
 )
 
-// networkEstimate is the evidence about a network as it applies to one client at one time.
-type networkEstimate struct {
+// Network is the evidence about a network as it applies to one client at one time.
+type Network struct {
 	// Regions lists the regions that have nodes, by name.
-	Regions []*regionEstimate
+	Regions []*Region
 	// Unusable says why the samples do not predict a client's RTT. It is empty if they do.
 	Unusable string
 
 	distances
 	now    time.Time
-	client clientNetwork
+	client Client
 	since  time.Time // when learning started or restarted
 	// credible lists the regions whose estimates may be used to reason about other regions.
-	credible []*regionEstimate
+	credible []*Region
 }
 
-// regionEstimate is the estimate for one region.
-type regionEstimate struct {
+// Region is the estimate for one region.
+type Region struct {
 	Name string
 	// RTT is 0 without samples.
 	RTT time.Duration
@@ -48,32 +48,27 @@ type regionEstimate struct {
 }
 
 // Read computes the estimates for a client.
-func (e evidence) Read(now time.Time, v view.Snapshot, client clientNetwork) *networkEstimate {
-	n := &networkEstimate{distances: distancesOf(v), now: now, client: client}
+func (e Evidence) Read(now time.Time, v view.Snapshot, client Client) *Network {
+	n := &Network{distances: distancesOf(v), now: now, client: client}
 	var all []*meshpb.RTTSample
 	firstMs := now.UnixMilli()
 	for _, name := range v.Regions() {
 		current := e.current(name, now)
-		r := &regionEstimate{
-			Name: name, stored: e[name], samples: measured(current),
-			unreachable: unreachable(current, now),
-		}
+		r := &Region{Name: name, stored: e[name], samples: measured(current), unreachable: unreachable(current, now)}
 		r.RTT, r.confirmed = estimateFor(client, r.samples)
 		n.Regions, all = append(n.Regions, r), append(all, current...)
 		firstMs = min(firstMs, cmp.Or(r.stored.GetFirstMs(), firstMs))
 	}
 	n.since = time.UnixMilli(max(firstMs, e.changedMs()))
 	n.findContradictions()
-	n.credible = filter(n.Regions, func(r *regionEstimate) bool {
-		return r.measured() && !r.disputed && !r.unreachable
-	})
+	n.credible = filter(n.Regions, func(r *Region) bool { return r.measured() && !r.disputed && !r.unreachable })
 	if proxied(all) {
 		n.Unusable = "the address belongs to a proxy: its clients' media comes from other networks"
 	}
 	return n
 }
 
-func estimateFor(client clientNetwork, samples []*meshpb.RTTSample) (_ time.Duration, confirmed bool) {
+func estimateFor(client Client, samples []*meshpb.RTTSample) (_ time.Duration, confirmed bool) {
 	if len(samples) == 0 {
 		return 0, false
 	}
@@ -81,7 +76,7 @@ func estimateFor(client clientNetwork, samples []*meshpb.RTTSample) (_ time.Dura
 		return typical(samples), true
 	}
 	for _, s := range samples {
-		if clientNetwork(s.Client) == client {
+		if Client(s.Client) == client {
 			return rtt(s), true
 		}
 	}
@@ -89,9 +84,9 @@ func estimateFor(client clientNetwork, samples []*meshpb.RTTSample) (_ time.Dura
 }
 
 // findContradictions looks for two distant regions that both appear close to the network.
-func (n *networkEstimate) findContradictions() {
-	for _, a := range filter(n.Regions, func(r *regionEstimate) bool { return r.confirmed }) {
-		for _, b := range filter(n.Regions, (*regionEstimate).measured) {
+func (n *Network) findContradictions() {
+	for _, a := range filter(n.Regions, func(r *Region) bool { return r.confirmed }) {
+		for _, b := range filter(n.Regions, (*Region).measured) {
 			switch d := n.between(a.Name, b.Name); {
 			case d == unknownDistance || 2*(a.RTT+b.RTT)+distanceError >= d:
 			case b.confirmed:
@@ -126,17 +121,17 @@ func proxied(samples []*meshpb.RTTSample) bool {
 	return indirect > 1 && 2*indirect >= len(seen)
 }
 
-func (n *networkEstimate) region(name string) *regionEstimate {
+func (n *Network) region(name string) *Region {
 	for _, r := range n.Regions {
 		if r.Name == name {
 			return r
 		}
 	}
-	return &regionEstimate{Name: name}
+	return &Region{Name: name}
 }
 
 // State describes a region's estimate to an operator.
-func (n *networkEstimate) State(r *regionEstimate) string {
+func (n *Network) State(r *Region) string {
 	switch {
 	case r.unreachable:
 		return "unreachable"
@@ -152,13 +147,13 @@ func (n *networkEstimate) State(r *regionEstimate) string {
 	return "unmeasured"
 }
 
-func (r *regionEstimate) measured() bool { return len(r.samples) > 0 }
+func (r *Region) measured() bool { return len(r.samples) > 0 }
 
 // Samples returns one RTT per client, oldest first.
-func (r *regionEstimate) Samples() []time.Duration { return rtts(r.samples) }
+func (r *Region) Samples() []time.Duration { return rtts(r.samples) }
 
 // Sampled returns the time of the newest sample, or the zero time.
-func (r *regionEstimate) Sampled() time.Time {
+func (r *Region) Sampled() time.Time {
 	if !r.measured() {
 		return time.Time{}
 	}
@@ -166,11 +161,11 @@ func (r *regionEstimate) Sampled() time.Time {
 }
 
 // lowest returns the first region with the lowest key, or nil if there are no regions.
-func lowest(regions []*regionEstimate, key func(*regionEstimate) time.Duration) *regionEstimate {
+func lowest(regions []*Region, key func(*Region) time.Duration) *Region {
 	if len(regions) == 0 {
 		return nil
 	}
-	return slices.MinFunc(regions, func(a, b *regionEstimate) int { return cmp.Compare(key(a), key(b)) })
+	return slices.MinFunc(regions, func(a, b *Region) int { return cmp.Compare(key(a), key(b)) })
 }
 
-func byRTT(r *regionEstimate) time.Duration { return r.RTT }
+func byRTT(r *Region) time.Duration { return r.RTT }

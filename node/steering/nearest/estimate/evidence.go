@@ -1,4 +1,12 @@
-package nearest
+// Package estimate decides which region is nearest to a client network, from the RTTs of the network's past sessions.
+// It has no side effects.
+//
+//   - evidence.go: Evidence.Add and Evidence.Try update what is stored.
+//   - network.go: Evidence.Read turns the samples into one estimate per region.
+//   - choose.go: Network.Choose places a join, and Network.Move a running session.
+//   - explore.go: the regions that are worth a trial, which is a session sent there to measure the RTT.
+//   - distance.go: the RTTs between regions, which limit the trials.
+package estimate
 
 import (
 	"crypto/sha256"
@@ -12,19 +20,9 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// These files decide which region is nearest to a client network, from the RTTs of the network's past sessions.
-// They have no side effects.
-//
-//   - evidence.go: evidence.Add and evidence.Try update what is stored.
-//   - network.go: evidence.Read turns the samples into one estimate per region.
-//   - choose.go: networkEstimate.Choose places a join, and networkEstimate.Move a running session.
-//   - explore.go: the regions that are worth a trial, which is a session sent there to measure the RTT.
-//   - distance.go: the RTTs between regions, which limit the trials.
-
 const (
-	// evidenceLife is how long a sample is used. It covers a weekly meeting, and equals the default retention of
-	// sessions.
-	evidenceLife = 7 * 24 * time.Hour
+	// Life is how long a sample is used. It covers a weekly meeting, and equals the default retention of sessions.
+	Life = 7 * 24 * time.Hour
 	// sampleLimit is the number of clients whose samples are kept per region. The second lowest RTT counts, so one client
 	// cannot lower the estimate, and it takes four to raise it.
 	sampleLimit = 5
@@ -38,21 +36,21 @@ const (
 	routeChange = 10 * time.Millisecond
 )
 
-// evidence is what is stored about one network, by region.
-type evidence map[string]*meshpb.RegionEvidence
+// Evidence is what is stored about one network, by region.
+type Evidence map[string]*meshpb.RegionEvidence
 
-// clientNetwork tells the clients of a network apart. It has only 16 bits, so that it does not identify a user. The
-// zero value matches no client.
-type clientNetwork uint32
+// Client tells the clients of a network apart. It has only 16 bits, so that it does not identify a user. The zero value
+// matches no client.
+type Client uint32
 
-// clientNetworkOf returns the clientNetwork of a participant.
-func clientNetworkOf(network netip.Prefix, identity string) clientNetwork {
+// ClientOf returns the Client of a participant.
+func ClientOf(network netip.Prefix, identity string) Client {
 	sum := sha256.Sum256([]byte(network.String() + " " + identity))
-	return clientNetwork(max(binary.BigEndian.Uint16(sum[:]), 1))
+	return Client(max(binary.BigEndian.Uint16(sum[:]), 1))
 }
 
 // Add returns a region's evidence with a new sample, or nil if the sample is not worth a write.
-func (e evidence) Add(region string, s *meshpb.RTTSample) *meshpb.RegionEvidence {
+func (e Evidence) Add(region string, s *meshpb.RTTSample) *meshpb.RegionEvidence {
 	next, old := e.copyOf(region), e.current(region, time.UnixMilli(s.AtMs))
 	if next.Unanswered > 0 && s.Kind == meshpb.RTTSample_MEASURED {
 		next.Unanswered = 0
@@ -87,7 +85,7 @@ func excuseOnce(old []*meshpb.RTTSample, s *meshpb.RTTSample) *meshpb.RTTSample 
 	return s
 }
 
-func (e evidence) onlyFrom(client uint32) bool {
+func (e Evidence) onlyFrom(client uint32) bool {
 	for _, r := range e {
 		if slices.ContainsFunc(r.Samples, func(s *meshpb.RTTSample) bool { return s.Client != client }) {
 			return false
@@ -97,14 +95,14 @@ func (e evidence) onlyFrom(client uint32) bool {
 }
 
 // Try returns a region's evidence with a trial that starts now.
-func (e evidence) Try(region string, now time.Time) *meshpb.RegionEvidence {
+func (e Evidence) Try(region string, now time.Time) *meshpb.RegionEvidence {
 	next := e.copyOf(region)
 	next.Samples, next.TriedMs = e.current(region, now), now.UnixMilli()
 	next.Unanswered++
 	return next
 }
 
-func (e evidence) copyOf(region string) *meshpb.RegionEvidence {
+func (e Evidence) copyOf(region string) *meshpb.RegionEvidence {
 	if e[region] == nil {
 		return new(meshpb.RegionEvidence)
 	}
@@ -112,7 +110,7 @@ func (e evidence) copyOf(region string) *meshpb.RegionEvidence {
 }
 
 // changedMs returns the time of the last route change, or 0.
-func (e evidence) changedMs() (ms int64) {
+func (e Evidence) changedMs() (ms int64) {
 	for _, r := range e {
 		ms = max(ms, r.ChangedMs)
 	}
@@ -120,8 +118,8 @@ func (e evidence) changedMs() (ms int64) {
 }
 
 // current returns the samples of a region that have not expired and do not predate a route change.
-func (e evidence) current(region string, now time.Time) []*meshpb.RTTSample {
-	since := max(now.Add(-evidenceLife).UnixMilli(), e.changedMs())
+func (e Evidence) current(region string, now time.Time) []*meshpb.RTTSample {
+	since := max(now.Add(-Life).UnixMilli(), e.changedMs())
 	return filter(e[region].GetSamples(), func(s *meshpb.RTTSample) bool { return s.AtMs >= since })
 }
 

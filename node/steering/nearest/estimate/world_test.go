@@ -1,4 +1,4 @@
-package nearest
+package estimate
 
 import (
 	"maps"
@@ -29,7 +29,7 @@ var (
 
 // world simulates the sessions of one network.
 type world struct {
-	evidence
+	Evidence
 	view          view.Snapshot
 	now           time.Time
 	rand          *rand.Rand
@@ -39,8 +39,7 @@ type world struct {
 
 func newWorld(seed uint64, regions map[string]point, at point, access float64) *world {
 	w := &world{
-		evidence: evidence{}, now: time.Unix(1e9, 0), rand: rand.New(rand.NewPCG(seed, 0)),
-		rtt: map[string]float64{},
+		Evidence: Evidence{}, now: time.Unix(1e9, 0), rand: rand.New(rand.NewPCG(seed, 0)), rtt: map[string]float64{},
 	}
 	w.view = view.Snapshot{Self: "paris", RTT: map[[2]string]time.Duration{}}
 	for _, a := range slices.Sorted(maps.Keys(regions)) {
@@ -53,38 +52,38 @@ func newWorld(seed uint64, regions map[string]point, at point, access float64) *
 	return w
 }
 
-func (w *world) read(c clientNetwork) *networkEstimate { return w.Read(w.now, w.view, c) }
+func (w *world) read(c Client) *Network { return w.Read(w.now, w.view, c) }
 
-func (w *world) newClient() clientNetwork { return clientNetwork(w.joins + 1000) }
+func (w *world) newClient() Client { return Client(w.joins + 1000) }
 
 // join enters through a region, or through a random one if entry is empty.
-func (w *world) join(c clientNetwork, entry string) (string, choiceReason) {
+func (w *world) join(c Client, entry string) (string, Reason) {
 	regions := w.view.Regions()
 	if entry == "" {
 		entry = regions[w.rand.IntN(len(regions))]
 	}
 	w.joins++
-	region, why := w.read(c).Choose(joinRequest{Entry: entry, Open: regions, Recheck: w.joins%recheckPeriod == 0})
-	if why == reasonExploring {
-		w.evidence[region] = w.Try(region, w.now)
+	region, why := w.read(c).Choose(Join{Entry: entry, Open: regions, Recheck: w.joins%RecheckPeriod == 0})
+	if why == Exploring {
+		w.Evidence[region] = w.Try(region, w.now)
 	}
 	return region, why
 }
 
 // report takes a minute.
-func (w *world) report(c clientNetwork, region string, kind meshpb.RTTSample_Kind, rtt float64) {
+func (w *world) report(c Client, region string, kind meshpb.RTTSample_Kind, rtt float64) {
 	if next := w.Add(region, &meshpb.RTTSample{Kind: kind, Client: uint32(c), RttUs: uint32(rtt * 1000), AtMs: w.now.UnixMilli()}); next != nil {
-		w.evidence[region] = next
+		w.Evidence[region] = next
 		w.writes++
 	}
 	w.now = w.now.Add(time.Minute)
 }
 
-func (w *world) measure(c clientNetwork, region string, rtt float64) {
+func (w *world) measure(c Client, region string, rtt float64) {
 	w.report(c, region, meshpb.RTTSample_MEASURED, rtt)
 }
 
-func (w *world) session(c clientNetwork, entry string) (string, choiceReason) {
+func (w *world) session(c Client, entry string) (string, Reason) {
 	region, why := w.join(c, entry)
 	w.measure(c, region, w.rtt[region]+2*w.rand.Float64())
 	return region, why

@@ -1,4 +1,4 @@
-package nearest
+package estimate
 
 import (
 	"testing"
@@ -79,7 +79,7 @@ func TestSingleUser(t *testing.T) {
 
 // With geo-DNS, learning costs a few sessions in nearby regions, even if the samples expire between rechecks.
 func TestExplorationIsBounded(t *testing.T) {
-	const sessions = 10 * recheckPeriod
+	const sessions = 10 * RecheckPeriod
 	for access, limit := range map[float64]int{3: 0, 15: 14, 60: 14} {
 		for _, pause := range []time.Duration{0, 24 * time.Hour} {
 			w, trials := newWorld(1, thirteen, thirteen["paris"], access), 0
@@ -88,7 +88,7 @@ func TestExplorationIsBounded(t *testing.T) {
 				if w.excess(region) > 30 {
 					t.Fatalf("a client %v ms from Paris was sent to %s", access, region)
 				}
-				if w.now = w.now.Add(pause); why == reasonExploring {
+				if w.now = w.now.Add(pause); why == Exploring {
 					trials++
 				}
 			}
@@ -104,7 +104,7 @@ func TestUnansweredTrials(t *testing.T) {
 		w, trials := newWorld(1, three, three["marseille"], 10), 0
 		w.run(1, "paris")
 		for range 150 {
-			if _, why := w.join(w.newClient(), "paris"); why == reasonExploring {
+			if _, why := w.join(w.newClient(), "paris"); why == Exploring {
 				trials++
 			}
 			w.now = w.now.Add(pause)
@@ -119,7 +119,7 @@ func TestOneTrialAtATime(t *testing.T) {
 	w := newWorld(1, thirteen, thirteen["marseille"], 10)
 	w.run(1, "paris")
 	for i := range 150 {
-		if region, why := w.join(w.newClient(), "paris"); (why == reasonExploring) != (i == 0) {
+		if region, why := w.join(w.newClient(), "paris"); (why == Exploring) != (i == 0) {
 			t.Fatalf("join %d: %s (%v)", i, region, why)
 		}
 	}
@@ -128,10 +128,7 @@ func TestOneTrialAtATime(t *testing.T) {
 func TestTriesOnlyOpenRegionsAtKnownDistances(t *testing.T) {
 	w := newWorld(1, three, three["marseille"], 10)
 	w.run(1, "paris")
-	if region, _ := w.read(0).Choose(joinRequest{
-		Entry: "paris",
-		Open:  []string{"paris", "reunion"},
-	}); region != "paris" {
+	if region, _ := w.read(0).Choose(Join{Entry: "paris", Open: []string{"paris", "reunion"}}); region != "paris" {
 		t.Errorf("tried %s, with Marseille closed", region)
 	}
 	delete(w.view.RTT, view.Pair("paris", "marseille"))
@@ -146,14 +143,14 @@ func TestAdapts(t *testing.T) {
 		within int // sessions
 	}{
 		"the best region gets worse": {map[string]float64{"paris": 60, "marseille": 40, "reunion": 220}, 5},
-		"another region gets better": {map[string]float64{"paris": 25, "marseille": 8, "reunion": 200}, recheckPeriod},
+		"another region gets better": {map[string]float64{"paris": 25, "marseille": 8, "reunion": 200}, RecheckPeriod},
 		"the network moves overseas": {map[string]float64{"paris": 190, "marseille": 180, "reunion": 9}, 5},
 	} {
 		w := newWorld(1, three, three["paris"], 25)
 		w.run(200, "paris")
 		w.rtt = c.rtt
 		w.run(c.within, "paris")
-		if misplaced := w.run(recheckPeriod, "paris"); misplaced > 1 {
+		if misplaced := w.run(RecheckPeriod, "paris"); misplaced > 1 {
 			t.Errorf("%s: %d sessions are still misplaced", name, misplaced)
 		}
 	}
@@ -163,7 +160,7 @@ func TestEstimatesExpire(t *testing.T) {
 	w := newWorld(1, three, three["reunion"], 10)
 	w.run(10, "paris")
 	for _, want := range []string{"reunion", "paris"} {
-		w.now = w.now.Add(evidenceLife - time.Hour)
+		w.now = w.now.Add(Life - time.Hour)
 		if region, _ := w.join(1, "paris"); region != want {
 			t.Errorf("chose %s, want %s", region, want)
 		}
@@ -207,7 +204,7 @@ func TestProxiesAndFailuresOverrideEstimates(t *testing.T) {
 	for _, kind := range []meshpb.RTTSample_Kind{meshpb.RTTSample_INDIRECT, meshpb.RTTSample_FAILED} {
 		w := newWorld(1, three, three["marseille"], 4)
 		w.run(10, "paris")
-		for _, c := range []clientNetwork{1, 1, 1, 2, 3} {
+		for _, c := range []Client{1, 1, 1, 2, 3} {
 			w.report(c, "marseille", kind, 0)
 			if region, _ := w.join(9, "paris"); (region == "paris") != (c == 3) {
 				t.Errorf("%v for %d clients: chose %s", kind, c, region)
