@@ -2,6 +2,7 @@ package feed
 
 import (
 	"maille/node/ingress/av"
+	"maille/node/ingress/pace"
 )
 
 // maxGOPSize limits the frames that are kept since a keyframe, in bytes. It holds maxKeyframeInterval at 24 Mbit/s.
@@ -17,7 +18,7 @@ type gop struct {
 
 // add adds a frame. independent is true if it decodes to a complete image on its own.
 func (g *gop) add(f av.Frame, independent bool) {
-	cost := max(len(f.Data), minFrameCost)
+	cost := max(len(f.Data), pace.MinFrameCost)
 	if independent || g.size+cost > maxGOPSize || len(g.frames) > 0 && g.frames[0].Stream != f.Stream {
 		*g = gop{}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"maille/node/ingress/av"
+	"maille/node/ingress/ts"
 )
 
 // probeSize limits what ffmpeg reads of a live stream to find its format, in bytes. It includes the wait for a keyframe.
@@ -21,7 +22,7 @@ type liveTS struct {
 	demuxer
 	chunks <-chan []byte
 
-	filter tsFilter
+	filter ts.Filter
 	// probed is what ffmpeg has received before its first frame. The next audio mode starts with it, so as not to miss a keyframe.
 	probed  []byte
 	started atomic.Bool

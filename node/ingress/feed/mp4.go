@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"maille/node/ingress/av"
+	"maille/node/ingress/mp4"
 )
 
 const (
@@ -49,7 +50,7 @@ func (p *puller) playMP4(ctx context.Context, body io.ReadCloser) error {
 			return errors.New("the MP4 file has no media, or its index is at the end and the server does not support range requests")
 		}
 		// If ffmpeg applied the edit list, the trimmed frames around a cut would overlap the others, and could not be told apart.
-		seek := func(s movieSpan) []string {
+		seek := func(s mp4.Span) []string {
 			return open("-ignore_editlist", "1", "-seek_timestamp", "1", "-ss", microseconds(s.Media), "-itsoffset", microseconds(s.Start-s.Media))
 		}
 		for _, c := range clips {
@@ -77,18 +78,18 @@ func (p *puller) playStreamedMP4(ctx context.Context, body io.ReadCloser) error 
 }
 
 // readMovie leaves a malformed file to ffmpeg, which tolerates more.
-func (p *puller) readMovie(file io.ReaderAt) (*movie, error) {
-	m, err := readMovie(file)
-	if errors.Is(err, errMalformedMovie) || errors.Is(err, statusError(http.StatusRequestedRangeNotSatisfiable)) {
+func (p *puller) readMovie(file io.ReaderAt) (*mp4.Movie, error) {
+	movie, err := mp4.Read(file)
+	if errors.Is(err, mp4.ErrMalformed) || errors.Is(err, statusError(http.StatusRequestedRangeNotSatisfiable)) {
 		p.log.Warn("an ingress cannot read the rotation and the edit list of its MP4 file")
-		return new(movie), nil
+		return new(mp4.Movie), nil
 	}
-	return m, err
+	return movie, err
 }
 
 // playClip emits the frames of a clip, and as hidden frames those outside it that a decoder needs.
-func (p *puller) playClip(ctx context.Context, movie *movie, c movieClip, inputs []string, audioInput int,
-	feeders []feeder,
+func (p *puller) playClip(
+	ctx context.Context, movie *mp4.Movie, c mp4.Clip, inputs []string, audioInput int, feeders []feeder,
 ) error {
 	describe := continuous(movie.Orientation)
 	args := append(inputs, "-copyts", "-output_ts_offset", microseconds(timestampOffset))

@@ -11,6 +11,7 @@ import (
 	"github.com/thesyncim/gopus"
 
 	"maille/node/ingress/av"
+	"maille/node/ingress/pace"
 	"maille/node/room/sid"
 	"maille/node/util/pause"
 	"maille/proto/livekit"
@@ -20,7 +21,7 @@ import (
 )
 
 const (
-	// queueFrames is the capacity of a layer's playout queue, which holds at most maxPlayoutDelay. A full queue blocks.
+	// queueFrames is the capacity of a layer's playout queue, which holds at most pace.MaxDelay. A full queue blocks.
 	queueFrames = 512
 	// A large frame is sent in up to maxBursts bursts of at least minBurstPackets, one every burstInterval. In one burst,
 	// a keyframe would overflow the queue of a router on the way to a subscriber. The sum is less than a frame's time.
@@ -49,12 +50,12 @@ const (
 // payloadTypes are those of the node's offers. Sinks translate them.
 var payloadTypes = map[av.Codec]uint8{av.Opus: 111, av.VP8: 96, av.H264: 108}
 
-// playoutClock shares a playout between the goroutines of a session.
+// playoutClock shares a pace.Playout between the goroutines of a session.
 type playoutClock struct {
 	started time.Time
 
 	mu      sync.Mutex // guards playout
-	playout playout
+	playout pace.Playout
 }
 
 func (c *playoutClock) now() time.Duration { return time.Since(c.started) }
@@ -80,7 +81,7 @@ func (c *playoutClock) wait(pts time.Duration) time.Duration {
 // ntp returns the time that sender reports give for a timestamp. It is the same for all tracks, which is how
 // subscribers synchronise them.
 func (c *playoutClock) ntp(pts time.Duration) uint64 {
-	t := c.started.Add(pts - timelineStart)
+	t := c.started.Add(pts - pace.Start)
 	return uint64(t.Unix()+ntpEpoch)<<32 | uint64(t.Nanosecond())<<32/uint64(time.Second)
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"maille/node/ingress/av"
 	"maille/node/ingress/nut"
+	"maille/node/ingress/pace"
 	"maille/node/util/ffmpeg"
 	"maille/relay/fault"
 )
@@ -24,7 +25,7 @@ var pipeNames = []string{"pipe:0", "pipe:3"}
 
 // timestampOffset is added to timestamps on their way through ffmpeg. NUT has no negative ones, but hidden frames precede the
 // start of their file.
-const timestampOffset = 2 * maxPause
+const timestampOffset = 2 * pace.MaxPause
 
 // process is a run of ffmpeg.
 type process struct {

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"maille/node/ingress/av"
+	"maille/node/ingress/pace"
 	"maille/node/util/pause"
 	"maille/relay/fault"
 )
@@ -59,7 +60,7 @@ func Run(ctx context.Context, env Env, source Source, o Options, events Events) 
 		return err
 	}
 	s := &session{env: env, options: o, events: events, live: source.live()}
-	s.clock = &playoutClock{started: time.Now(), playout: playout{Live: s.live}}
+	s.clock = &playoutClock{started: time.Now(), playout: pace.Playout{Live: s.live}}
 	s.ctx, s.fail = context.WithCancelCause(ctx)
 	s.unit = env.Faults.Unit(fault.Ingress, s.fail)
 	s.audio.session, s.video.session = s, s
@@ -78,8 +79,8 @@ func Run(ctx context.Context, env Env, source Source, o Options, events Events) 
 }
 
 func (s *session) run(source Source) error {
-	frames, room := make(chan av.Frame, readAheadSize/minFrameCost), semaphore.NewWeighted(readAheadSize)
-	cost := func(f av.Frame) int64 { return int64(min(max(len(f.Data), minFrameCost), readAheadSize)) }
+	frames, room := make(chan av.Frame, readAheadSize/pace.MinFrameCost), semaphore.NewWeighted(readAheadSize)
+	cost := func(f av.Frame) int64 { return int64(min(max(len(f.Data), pace.MinFrameCost), readAheadSize)) }
 	var readErr error
 	s.unit.Go(&s.workers, func() {
 		readErr = source.read(s.ctx, s.env, s.unit, func(f av.Frame) error {
@@ -92,12 +93,12 @@ func (s *session) run(source Source) error {
 		close(frames)
 	})
 
-	timeline, gate, stallTimeout := timeline{Live: s.live}, rateGate{Live: s.live}, fileStallTimeout
+	timeline, gate, stallTimeout := pace.Timeline{Live: s.live}, pace.Gate{Live: s.live}, fileStallTimeout
 	if s.live {
 		stallTimeout = liveStallTimeout
 	}
 	stalled, report := time.NewTimer(startTimeout), time.NewTicker(stateInterval)
-	idle, admittedAt := time.NewTimer(maxPlayoutDelay), time.Now()
+	idle, admittedAt := time.NewTimer(pace.MaxDelay), time.Now()
 	for {
 		select {
 		case <-s.ctx.Done():
@@ -112,7 +113,7 @@ func (s *session) run(source Source) error {
 		case <-idle.C: // beyond the jitter that playout absorbs, the clock of a live stream runs on
 			if s.live {
 				idle.Reset(stillInterval)
-				if err := s.video.advance(s.position + time.Since(admittedAt) - maxPlayoutDelay); err != nil {
+				if err := s.video.advance(s.position + time.Since(admittedAt) - pace.MaxDelay); err != nil {
 					return err
 				}
 			}
@@ -129,7 +130,7 @@ func (s *session) run(source Source) error {
 				return err
 			}
 			admittedAt = time.Now()
-			idle.Reset(maxPlayoutDelay)
+			idle.Reset(pace.MaxDelay)
 			if s.published() {
 				stalled.Reset(stallTimeout)
 			}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"maille/node/ingress/av"
+	"maille/node/ingress/pace"
 	"maille/node/limits/overload"
 	"maille/node/util/ffmpeg"
 	"maille/proto/livekit"
@@ -33,7 +34,7 @@ type videoPath struct {
 	path
 	parser   av.H264Parser
 	gop      gop // empty while the stream is transcoded
-	still    stillVideo
+	still    pace.Still
 	pipeline *videoPipeline // that of the transcoder
 	highest  time.Duration  // the highest PTS that is shown
 

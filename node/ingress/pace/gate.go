@@ -1,4 +1,4 @@
-package feed
+package pace
 
 import "time"
 
@@ -15,12 +15,12 @@ const (
 	maxBitrate = 100_000_000
 	// bitrateBurst is the time for which an input can save up its bitrate.
 	bitrateBurst = 2 * time.Second
-	// minFrameCost is the size in bytes for which a smaller frame counts, so that limits in bytes also limit frames.
-	minFrameCost = 4 << 10
+	// MinFrameCost is the size in bytes for which a smaller frame counts, so that limits in bytes also limit frames.
+	MinFrameCost = 4 << 10
 )
 
-// rateGate holds an input to real time. It plays a file, and slows down an encoder that sends one at full speed.
-type rateGate struct {
+// Gate holds an input to real time. It plays a file, and slows down an encoder that sends one at full speed.
+type Gate struct {
 	Live bool
 
 	started bool
@@ -30,7 +30,7 @@ type rateGate struct {
 }
 
 // Wait returns how long to wait before admitting a frame of the given size in bytes.
-func (g *rateGate) Wait(dts time.Duration, size int, now time.Duration) time.Duration {
+func (g *Gate) Wait(dts time.Duration, size int, now time.Duration) time.Duration {
 	if !g.started {
 		g.started, g.latest, g.due, g.paid = true, dts, now, now-bitrateBurst
 		if g.Live {
@@ -43,6 +43,6 @@ func (g *rateGate) Wait(dts time.Duration, size int, now time.Duration) time.Dur
 		step, burst = step-step/liveSpeedup, liveBurst
 	}
 	g.due = max(g.due+step, now-burst)
-	g.paid = max(g.paid, now-bitrateBurst) + time.Duration(max(size, minFrameCost))*8*time.Second/maxBitrate
+	g.paid = max(g.paid, now-bitrateBurst) + time.Duration(max(size, MinFrameCost))*8*time.Second/maxBitrate
 	return max(g.due-now, g.paid-now, 0)
 }

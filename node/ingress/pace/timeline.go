@@ -1,4 +1,6 @@
-package feed
+// Package pace decides when the frames of an ingress are read and sent, and which timestamps they carry. It does no
+// I/O. Wall-clock times are durations since any fixed instant.
+package pace
 
 import (
 	"time"
@@ -6,22 +8,19 @@ import (
 	"maille/node/ingress/av"
 )
 
-// The pace*.go files decide when the frames of an ingress are read and sent, and which timestamps they carry. They do
-// no I/O. Wall-clock times are durations since any fixed instant.
-
 const (
-	// timelineStart is the timestamp of the first frame. It leaves room for earlier frames of the other stream, and for
-	// the delay of an encoder.
-	timelineStart = time.Minute
+	// Start is the timestamp of the first frame. It leaves room for earlier frames of the other stream, and for the
+	// delay of an encoder.
+	Start = time.Minute
 	// maxBackstep is how far a stream's DTS may go back before that counts as a jump.
 	maxBackstep = 500 * time.Millisecond
 	// maxLiveGap is how far the DTS of a live stream may advance beyond the time that has passed. maxFileGap is the
 	// same for a file, whose frames are all available immediately and may be seconds apart.
 	maxLiveGap = 2 * time.Second
 	maxFileGap = 10 * time.Second
-	// maxPause replaces maxFileGap and maxCompositionOffset in a container whose timestamps cannot jump. A slide can be
+	// MaxPause replaces maxFileGap and maxCompositionOffset in a container whose timestamps cannot jump. A slide can be
 	// shown for that long.
-	maxPause = time.Hour
+	MaxPause = time.Hour
 	// maxSkew is how far one stream may lag behind the other.
 	maxSkew = 10 * time.Second
 	// maxCompositionOffset limits the difference between a frame's PTS and DTS.
@@ -30,9 +29,9 @@ const (
 	spliceGap = 30 * time.Millisecond
 )
 
-// timeline removes the jumps from an input's timestamps, which occur when an encoder restarts, a counter wraps around
+// Timeline removes the jumps from an input's timestamps, which occur when an encoder restarts, a counter wraps around
 // or a playlist is spliced. If audio and video jump alike, they keep their relation.
-type timeline struct {
+type Timeline struct {
 	Live bool
 
 	started  bool
@@ -46,20 +45,20 @@ type timeline struct {
 }
 
 // Place returns f with its timestamps on the timeline.
-func (t *timeline) Place(f av.Frame, now time.Duration) av.Frame {
+func (t *Timeline) Place(f av.Frame, now time.Duration) av.Frame {
 	s := &t.streams[0]
 	if f.Stream.Video {
 		s = &t.streams[1]
 	}
 	if !t.started {
-		t.started, t.shared, t.latest, t.latestAt = true, timelineStart-f.DTS, timelineStart, now
+		t.started, t.shared, t.latest, t.latestAt = true, Start-f.DTS, Start, now
 	} else if f.Discontinuity {
 		t.splice(f.DTS, now)
 		clear(t.streams[:])
 	}
 	maxGap, maxOffset := maxFileGap, maxCompositionOffset
 	if f.Stream.Continuous {
-		maxGap, maxOffset = maxPause, maxPause
+		maxGap, maxOffset = MaxPause, MaxPause
 	}
 	lowest, highest := t.latest-maxSkew, t.latest+maxGap
 	if s.started {
@@ -86,7 +85,7 @@ func (t *timeline) Place(f av.Frame, now time.Duration) av.Frame {
 }
 
 // splice chooses the offset at which a timestamp follows the latest frame.
-func (t *timeline) splice(dts, now time.Duration) {
+func (t *Timeline) splice(dts, now time.Duration) {
 	t.shared = t.latest + spliceGap - dts
 	if t.Live {
 		t.shared += now - t.latestAt

@@ -1,4 +1,6 @@
-package feed
+// Package ts hides the audio that a live MPEG-TS stream (ISO 13818-1) announces but does not carry, as from an encoder
+// without a microphone. ffmpeg would wait for that audio, and then fail. The package does no I/O.
+package ts
 
 import (
 	"bytes"
@@ -6,20 +8,17 @@ import (
 	"time"
 )
 
-// tsFilter hides the audio that a live MPEG-TS stream (ISO 13818-1) announces but does not carry, as from an encoder
-// without a microphone. ffmpeg would wait for that audio, and then fail. It does no I/O.
-
 const (
-	tsPacketSize = 188
-	syncByte     = 0x47
-	// tsAudioTimeout is how long the start of a stream is held back for audio. Muxers delay audio by up to 1 s.
-	tsAudioTimeout = 2 * time.Second
-	// maxHeldSize limits what is held back, in bytes. It holds tsAudioTimeout at 64 Mbit/s.
+	packetSize = 188
+	syncByte   = 0x47
+	// audioTimeout is how long the start of a stream is held back for audio. Muxers delay audio by up to 1 s.
+	audioTimeout = 2 * time.Second
+	// maxHeldSize limits what is held back, in bytes. It holds audioTimeout at 64 Mbit/s.
 	maxHeldSize = 16 << 20
 )
 
-// tsFilter passes a stream through, and edits its program map. The zero value is ready to use.
-type tsFilter struct {
+// Filter passes a stream through, and edits its program map. The zero value is ready to use.
+type Filter struct {
 	held    []byte
 	scanned int // bytes of held
 	since   time.Time
@@ -32,7 +31,7 @@ type tsFilter struct {
 
 // Write adds data, which may be the last, and returns what can be passed on. If restart is true, a stream without audio now
 // has some, and later results need a new demuxer.
-func (f *tsFilter) Write(data []byte, last bool, now time.Time) (out []byte, restart bool) {
+func (f *Filter) Write(data []byte, last bool, now time.Time) (out []byte, restart bool) {
 	if f.since.IsZero() {
 		f.since = now
 	}
@@ -41,8 +40,9 @@ func (f *tsFilter) Write(data []byte, last bool, now time.Time) (out []byte, res
 	seen := func(pid int) bool { return f.seen[pid] }
 	if !f.flowing {
 		f.hidden = slices.DeleteFunc(slices.Clone(f.audio), seen)
-		if f.flowing = last || f.audio != nil && len(f.hidden) == 0 || now.Sub(f.since) >= tsAudioTimeout ||
-			len(f.held) >= maxHeldSize; !f.flowing {
+		f.flowing = last || f.audio != nil && len(f.hidden) == 0 ||
+			now.Sub(f.since) >= audioTimeout || len(f.held) >= maxHeldSize
+		if !f.flowing {
 			return nil, false
 		}
 	}
@@ -61,7 +61,7 @@ func (f *tsFilter) Write(data []byte, last bool, now time.Time) (out []byte, res
 	return out, false
 }
 
-func (f *tsFilter) observe(packet []byte) {
+func (f *Filter) observe(packet []byte) {
 	if bytes.HasPrefix(unitStart(packet), []byte{0, 0, 1}) { // a PES packet
 		f.seen[pidAt(packet[1:])] = true
 	} else if m, ok := parseProgramMap(packet); ok {
@@ -76,13 +76,13 @@ func (f *tsFilter) observe(packet []byte) {
 
 // eachPacket visits the complete packets in b, and returns the number of bytes that it has consumed.
 func eachPacket(b []byte, visit func([]byte)) (n int) {
-	for len(b)-n >= tsPacketSize {
+	for len(b)-n >= packetSize {
 		if b[n] != syncByte {
 			n++
 			continue
 		}
-		visit(b[n : n+tsPacketSize])
-		n += tsPacketSize
+		visit(b[n : n+packetSize])
+		n += packetSize
 	}
 	return n
 }
@@ -94,7 +94,7 @@ func unitStart(packet []byte) []byte {
 	case packet[1]&startFlag == 0:
 		return nil
 	case packet[3]&adaptationFlag != 0:
-		return packet[min(5+int(packet[4]), tsPacketSize):]
+		return packet[min(5+int(packet[4]), packetSize):]
 	}
 	return packet[4:]
 }

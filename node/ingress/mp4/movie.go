@@ -1,4 +1,6 @@
-package feed
+// Package mp4 reads how an MP4 or QuickTime file is meant to be presented: its rotation and its edit lists (ISO
+// 14496-12 sections 8.3.2 and 8.6.6). ffmpeg applies both only when it decodes, and an ingress has it copy the frames.
+package mp4
 
 import (
 	"bytes"
@@ -13,9 +15,6 @@ import (
 	"maille/node/ingress/av"
 )
 
-// readMovie reads how an MP4 or QuickTime file is meant to be presented: its rotation and its edit lists (ISO 14496-12
-// sections 8.3.2 and 8.6.6). ffmpeg applies both only when it decodes, and an ingress has it copy the frames.
-
 const (
 	// maxBoxSize limits a box that is parsed, in bytes. It holds more than 50,000 edits. The sample tables are skipped.
 	maxBoxSize = 1 << 20
@@ -23,46 +22,46 @@ const (
 	maxBoxes = 1000
 )
 
-// errMalformedMovie is returned if a file has no valid index.
-var errMalformedMovie = errors.New("the index of the MP4 file is missing or malformed")
+// ErrMalformed is returned if a file has no valid index.
+var ErrMalformed = errors.New("the index of the MP4 file is missing or malformed")
 
-// movie describes the first video track and the first audio track of a file.
-type movie struct {
+// Movie describes the first video track and the first audio track of a file.
+type Movie struct {
 	Orientation av.Orientation
 
 	header       gomp4.Mvhd
-	video, audio *mp4Track
+	video, audio *track
 	fragmented   bool
 }
 
-type mp4Track struct {
+type track struct {
 	header  gomp4.Tkhd
 	media   gomp4.Mdhd
 	handler string
 	edits   gomp4.Elst
 }
 
-// readMovie reads a file up to the end of its index. The offsets at which it reads only increase.
-func readMovie(file io.ReaderAt) (*movie, error) {
-	w := &boxWalker{file: file}
+// Read reads a file up to the end of its index. The offsets at which it reads only increase.
+func Read(file io.ReaderAt) (*Movie, error) {
+	w := &walker{file: file}
 	if err := w.walk("", 0, math.MaxInt64); err != nil {
 		return nil, err
 	}
 	if w.video != nil {
 		w.Orientation = orientationOf(w.video.header.Matrix, w.header.Matrix)
 	}
-	return &w.movie, nil
+	return &w.Movie, nil
 }
 
-type boxWalker struct {
-	movie
+type walker struct {
+	Movie
 	file    io.ReaderAt
 	boxes   int
-	current *mp4Track
+	current *track
 }
 
 // walk visits the boxes between two offsets (ISO 14496-12 section 4.2).
-func (w *boxWalker) walk(parent string, at, end int64) error {
+func (w *walker) walk(parent string, at, end int64) error {
 	const headerSize, toEnd, large = 8, 0, 1
 	for end-at >= headerSize {
 		header, err := w.read(at, at+headerSize)
@@ -80,7 +79,7 @@ func (w *boxWalker) walk(parent string, at, end int64) error {
 			size, payload = int64(binary.BigEndian.Uint64(header)), payload+8
 		}
 		if w.boxes++; size < payload-at || w.boxes > maxBoxes {
-			return errMalformedMovie
+			return ErrMalformed
 		}
 		at += min(size, end-at)
 		if err := w.visit(name, payload, at); err != nil || name == "/moov" {
@@ -90,12 +89,12 @@ func (w *boxWalker) walk(parent string, at, end int64) error {
 	return nil
 }
 
-func (w *boxWalker) visit(name string, start, end int64) error {
+func (w *walker) visit(name string, start, end int64) error {
 	switch name {
 	case "/moov", "/moov/trak/edts", "/moov/trak/mdia":
 		return w.walk(name, start, end)
 	case "/moov/trak":
-		w.current = new(mp4Track)
+		w.current = new(track)
 		err := w.walk(name, start, end)
 		if w.current.handler == "vide" && w.video == nil {
 			w.video = w.current
@@ -121,9 +120,9 @@ func (w *boxWalker) visit(name string, start, end int64) error {
 	return nil
 }
 
-func (w *boxWalker) read(start, end int64) ([]byte, error) {
+func (w *walker) read(start, end int64) ([]byte, error) {
 	if start < 0 || end < start || end-start > maxBoxSize {
-		return nil, errMalformedMovie
+		return nil, ErrMalformed
 	}
 	b := make([]byte, end-start)
 	n, err := w.file.ReadAt(b, start)
@@ -131,22 +130,22 @@ func (w *boxWalker) read(start, end int64) ([]byte, error) {
 	case n == len(b):
 		return b, nil
 	case err == io.EOF || err == io.ErrUnexpectedEOF: // not a closed connection, which wraps them
-		return nil, errMalformedMovie
+		return nil, ErrMalformed
 	}
 	return nil, err
 }
 
-func (w *boxWalker) parse(box gomp4.IBox, start, end int64) error {
+func (w *walker) parse(box gomp4.IBox, start, end int64) error {
 	b, err := w.read(start, end)
 	if err != nil {
 		return err
 	}
 	// The library allocates for the number of edits that the box declares.
 	if _, isList := box.(*gomp4.Elst); isList && (len(b) < 8 || binary.BigEndian.Uint32(b[4:]) > uint32(len(b)/12)) {
-		return errMalformedMovie
+		return ErrMalformed
 	}
 	if _, err := gomp4.Unmarshal(bytes.NewReader(b), uint64(len(b)), box, gomp4.Context{}); err != nil {
-		return errMalformedMovie
+		return ErrMalformed
 	}
 	return nil
 }
@@ -164,7 +163,7 @@ func orientationOf(track, movie [9]int32) av.Orientation {
 	return av.Orientation{FlipX: a < 0, FlipY: d < 0}
 }
 
-// movieDuration converts a number of ticks, up to endlessSpan.
-func movieDuration(ticks uint64, timescale uint32) time.Duration {
-	return time.Duration(min(float64(ticks)*float64(time.Second)/float64(max(timescale, 1)), float64(endlessSpan)))
+// duration converts a number of ticks, up to Endless.
+func duration(ticks uint64, timescale uint32) time.Duration {
+	return time.Duration(min(float64(ticks)*float64(time.Second)/float64(max(timescale, 1)), float64(Endless)))
 }

@@ -1,4 +1,4 @@
-package feed
+package ts
 
 import (
 	"bytes"
@@ -10,15 +10,15 @@ import (
 	"github.com/asticode/go-astits"
 )
 
-const tsVideo, tsAudio, dubbed = 256, 257, 258
+const video, audio, dubbed = 256, 257, 258
 
-// tsStream announces video and two languages, and carries the given PIDs.
-func tsStream(pids ...uint16) []byte {
+// stream announces video and two languages, and carries the given PIDs.
+func stream(pids ...uint16) []byte {
 	var b bytes.Buffer
 	m := astits.NewMuxer(context.Background(), &b)
-	m.SetPCRPID(tsVideo)
+	m.SetPCRPID(video)
 	for i, kind := range []astits.StreamType{astits.StreamTypeH264Video, astits.StreamTypeADTS, astits.StreamTypeAC3Audio} {
-		_ = m.AddElementaryStream(astits.PMTElementaryStream{ElementaryPID: uint16(tsVideo + i), StreamType: kind})
+		_ = m.AddElementaryStream(astits.PMTElementaryStream{ElementaryPID: uint16(video + i), StreamType: kind})
 	}
 	for _, pid := range pids {
 		header := &astits.PESHeader{OptionalHeader: &astits.PESOptionalHeader{MarkerBits: 2}}
@@ -28,7 +28,7 @@ func tsStream(pids ...uint16) []byte {
 }
 
 func announced(b []byte) (pids []uint16) {
-	demuxer := astits.NewDemuxer(context.Background(), bytes.NewReader(b), astits.DemuxerOptPacketSize(tsPacketSize))
+	demuxer := astits.NewDemuxer(context.Background(), bytes.NewReader(b), astits.DemuxerOptPacketSize(packetSize))
 	for d, err := demuxer.NextData(); err == nil && pids == nil; d, err = demuxer.NextData() {
 		for i := 0; d.PMT != nil && i < len(d.PMT.ElementaryStreams); i++ {
 			pids = append(pids, d.PMT.ElementaryStreams[i].ElementaryPID)
@@ -38,18 +38,18 @@ func announced(b []byte) (pids []uint16) {
 }
 
 func TestAbsentAudioIsHidden(t *testing.T) {
-	var f tsFilter
+	var f Filter
 	for i, step := range []struct {
 		carried, want []uint16
 		restart       bool
 	}{
-		{[]uint16{tsVideo}, nil, false},
-		{[]uint16{tsVideo}, []uint16{tsVideo}, false},
-		{[]uint16{tsVideo, dubbed}, nil, true},
-		{[]uint16{tsVideo, dubbed}, []uint16{tsVideo, dubbed}, false},
-		{[]uint16{tsVideo, tsAudio, dubbed}, []uint16{tsVideo, dubbed}, false},
+		{[]uint16{video}, nil, false},
+		{[]uint16{video}, []uint16{video}, false},
+		{[]uint16{video, dubbed}, nil, true},
+		{[]uint16{video, dubbed}, []uint16{video, dubbed}, false},
+		{[]uint16{video, audio, dubbed}, []uint16{video, dubbed}, false},
 	} {
-		out, restart := f.Write(tsStream(step.carried...), false, time.Unix(0, 0).Add(time.Duration(i)*tsAudioTimeout))
+		out, restart := f.Write(stream(step.carried...), false, time.Unix(0, 0).Add(time.Duration(i)*audioTimeout))
 		if got := announced(out); !slices.Equal(got, step.want) || restart != step.restart {
 			t.Errorf("step %d: got %v and restart %v", i, got, restart)
 		}
@@ -57,9 +57,9 @@ func TestAbsentAudioIsHidden(t *testing.T) {
 }
 
 func TestCompleteStreamIsNotDelayed(t *testing.T) {
-	var f tsFilter
+	var f Filter
 	var got []byte
-	want := append([]byte("junk"), tsStream(tsVideo, tsAudio, dubbed, tsVideo)...)
+	want := append([]byte("junk"), stream(video, audio, dubbed, video)...)
 	for chunk := range slices.Chunk(want, 100) {
 		out, _ := f.Write(chunk, false, time.Unix(0, 0))
 		got = append(got, out...)
@@ -69,10 +69,10 @@ func TestCompleteStreamIsNotDelayed(t *testing.T) {
 	}
 }
 
-func FuzzTSFilter(f *testing.F) {
-	f.Add(tsStream(tsVideo, tsAudio))
+func FuzzFilter(f *testing.F) {
+	f.Add(stream(video, audio))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if out, _ := new(tsFilter).Write(data, true, time.Unix(0, 0)); len(data)-len(out) >= tsPacketSize {
+		if out, _ := new(Filter).Write(data, true, time.Unix(0, 0)); len(data)-len(out) >= packetSize {
 			t.Errorf("got %d of %d bytes", len(out), len(data))
 		}
 	})

@@ -1,4 +1,4 @@
-package feed
+package pace
 
 import (
 	"slices"
@@ -13,15 +13,15 @@ const (
 	maxReordered = 16
 )
 
-// stillVideo follows a video that has a frame only when its content changes, as a screen recording does. A position is
-// how far the whole input has advanced on the timeline.
-type stillVideo struct {
+// Still follows a video that has a frame only when its content changes, as a screen recording does. A position is how
+// far the whole input has advanced on the timeline.
+type Still struct {
 	dts, position, at time.Duration // of the latest frame
 	reordered         []time.Duration
 }
 
 // Admitted notes a video frame.
-func (s *stillVideo) Admitted(pts, dts, position, now time.Duration) {
+func (s *Still) Admitted(pts, dts, position, now time.Duration) {
 	s.dts, s.position, s.at = dts, position, now
 	s.reordered = slices.DeleteFunc(append(s.reordered, pts), func(pts time.Duration) bool { return pts <= dts })
 	slices.Sort(s.reordered)
@@ -30,7 +30,7 @@ func (s *stillVideo) Admitted(pts, dts, position, now time.Duration) {
 
 // Advance returns the timestamp up to which the video is unchanged, or 0 if it has not paused. overdue is true once for each
 // frame that is due, but that the decoder holds back until it receives another.
-func (s *stillVideo) Advance(position, now time.Duration) (until time.Duration, overdue bool) {
+func (s *Still) Advance(position, now time.Duration) (until time.Duration, overdue bool) {
 	elapsed := min(position-s.position, now-s.at) // neither a stalled download nor a bundle of audio is a pause
 	if elapsed <= stillMargin {
 		return 0, false
