@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"maille/node/egress/compose"
+	"maille/node/egress/graphics"
 	"maille/proto/livekit"
 )
 
@@ -147,12 +147,12 @@ func (j *jury) namesIn(frame []byte) (names []string) {
 	for _, a := range j.people {
 		candidates = append(candidates, a.name)
 	}
-	painter := compose.NewPainter(nil)
+	painter := graphics.NewPainter(nil)
 	for _, tile := range tilesIn(frame) {
 		best, least := "", math.MaxInt
 		for _, name := range candidates {
 			for _, muted := range []bool{false, true} {
-				drawn := painter.Placeholder(compose.Tile{
+				drawn := painter.Placeholder(graphics.Tile{
 					Width: tile.Dx(), Height: tile.Dy(), Name: name, Muted: muted,
 				})
 				differences := 0

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"maille/node/egress/file"
+	"maille/node/egress/graphics"
 	"maille/node/egress/recorder"
 	"maille/node/util/ffmpeg"
 	"maille/relay/fault"
@@ -40,7 +41,7 @@ type compositor struct {
 	parser  *fault.Unit
 	skipped func(sid string, err error) // may be nil
 	effort  effort
-	painter *painter
+	painter *graphics.Painter
 
 	stage   *Stage
 	buffers map[string]*trackBuffer // by sid
@@ -66,7 +67,7 @@ type scene struct {
 func newCompositor(ctx context.Context, o Options) *compositor {
 	f := &compositor{
 		ctx: ctx, dir: o.Dir, opts: *o.Video, keep: o.Name != "", live: o.Live, parser: o.Parser, skipped: o.Skipped,
-		effort: effort{live: o.Live != nil}, painter: NewPainter(o.MissingFont),
+		effort: effort{live: o.Live != nil}, painter: graphics.NewPainter(o.MissingFont),
 		stage: NewStage(*o.Video), buffers: make(map[string]*trackBuffer), changedAt: o.From,
 	}
 	f.origin = f.opts.frameAt(o.From)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"maille/node/egress/graphics"
 	"maille/node/util/ffmpeg"
 	"maille/relay/codec"
 )
@@ -86,7 +87,7 @@ func (g *graph) videos(scenes []scene, buffers map[string]*trackBuffer) (string,
 	}
 	var parts string
 	for _, s := range scenes {
-		c := tileBackground(s.light)
+		c := graphics.Background(s.light)
 		pad := g.filter("", "color=c=0x%02x%02x%02x:s=%dx%d:r=%d,format=yuv420p,trim=end_frame=%d", c.R, c.G, c.B, g.video.Width, g.video.Height, g.video.FPS, s.to-s.from)
 		layout := "0_0"
 		for _, p := range s.videos {
@@ -144,9 +145,11 @@ type sprite struct {
 }
 
 // graphics draws the placeholders, labels and borders of all scenes over the given pad, and returns the resulting pad.
-func (g *graph) graphics(pad string, scenes []scene, paint func(t Tile, video bool) []*image.RGBA) (string, error) {
+func (g *graph) graphics(
+	pad string, scenes []scene, paint func(t graphics.Tile, video bool) []*image.RGBA,
+) (string, error) {
 	type look struct {
-		Tile
+		graphics.Tile
 		at    image.Point
 		video bool
 	}

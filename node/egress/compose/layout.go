@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"maille/node/egress/graphics"
 	"maille/node/egress/recorder"
 )
 
@@ -21,10 +22,10 @@ type tile struct {
 }
 
 // graphic returns what to draw on the tile, or in its place if it has no video.
-func (t tile) graphic() Tile {
-	return Tile{
-		Width: t.w, Height: t.h, Identity: t.identity, Name: t.name, Muted: t.muted, Speaking: t.speaking,
-		Light: t.light, More: t.more,
+func (t tile) graphic() graphics.Tile {
+	return graphics.Tile{
+		Width: t.w, Height: t.h, Identity: t.identity, Name: t.name,
+		Muted: t.muted, Speaking: t.speaking, Light: t.light, More: t.more,
 	}
 }
 

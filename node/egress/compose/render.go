@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"maille/node/egress/graphics"
 )
 
 // skipInterval is how long a track is left out after ffmpeg failed on it. Finding the track costs about two more
@@ -88,7 +90,7 @@ func (f *compositor) render(out string, scenes []scene) error {
 }
 
 // paint returns the images of a tile. A name that makes the text shaper panic is left out.
-func (f *compositor) paint(t Tile, video bool) (images []*image.RGBA) {
+func (f *compositor) paint(t graphics.Tile, video bool) (images []*image.RGBA) {
 	draw := func() {
 		if video {
 			images = f.painter.Overlays(t)

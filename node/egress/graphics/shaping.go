@@ -1,4 +1,4 @@
-package compose
+package graphics
 
 import (
 	"slices"
@@ -14,11 +14,11 @@ import (
 	bidiclass "golang.org/x/text/unicode/bidi"
 )
 
-// textLine is shaped text: runs of glyphs in visual order, from left to right.
-type textLine []shaping.Output
+// line is shaped text: runs of glyphs in visual order, from left to right.
+type line []shaping.Output
 
 // width returns the line's advance in pixels.
-func (l textLine) width() int {
+func (l line) width() int {
 	var sum fixed.Int26_6
 	for _, run := range l {
 		sum += run.Advance
@@ -37,7 +37,7 @@ type typesetter struct {
 
 // fit shapes as much of the text as fits in width pixels, with an ellipsis if that is not all of it. size is the font
 // size in pixels.
-func (t *typesetter) fit(clusters [][]rune, size, width int) textLine {
+func (t *typesetter) fit(clusters [][]rune, size, width int) line {
 	if whole := t.shape(clusters, size); whole.width() <= width {
 		return whole
 	}
@@ -51,7 +51,7 @@ func (t *typesetter) fit(clusters [][]rune, size, width int) textLine {
 
 // shape splits the text into runs of one direction, script and font, and shapes them. It chooses fonts by grapheme
 // cluster, unlike shaping.Segmenter, which would separate a combining mark or an emoji selector from its base.
-func (t *typesetter) shape(clusters [][]rune, size int) textLine {
+func (t *typesetter) shape(clusters [][]rune, size int) line {
 	type run struct {
 		shaping.Input
 		level bidi.Level
@@ -84,7 +84,7 @@ func (t *typesetter) shape(clusters [][]rune, size int) textLine {
 			start = end
 		}
 	}
-	out := make(textLine, len(runs))
+	out := make(line, len(runs))
 	for i, r := range runs {
 		out[i] = t.shaper.Shape(r.Input)
 	}
@@ -136,7 +136,7 @@ func (t *typesetter) face(cluster []rune) *font.Face {
 		found = findFont(cluster[:1], t.installed)
 	}
 	if found == nil {
-		found = builtinFonts()
+		found = builtin()
 		if err := missingFontError(cluster[0]); err != nil && t.missingFont != nil && !t.reported[err.Error()] {
 			t.reported[err.Error()] = true
 			t.missingFont(err)

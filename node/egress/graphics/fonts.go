@@ -1,4 +1,4 @@
-package compose
+package graphics
 
 import (
 	"bytes"
@@ -34,7 +34,7 @@ type typeface struct {
 	font   func() *font.Font // returns nil if the file cannot be read
 }
 
-var builtinFonts = sync.OnceValue(func() *typeface {
+var builtin = sync.OnceValue(func() *typeface {
 	face, err := font.ParseTTF(bytes.NewReader(liberationsansregular.TTF))
 	if err != nil {
 		panic(err) // the font is embedded
@@ -137,9 +137,9 @@ func (t *typeface) covers(cluster []rune) bool {
 // findFont returns the best font for a grapheme cluster, or nil. It calls installed only if the built-in font does not
 // suffice.
 func findFont(cluster []rune, installed func() []*typeface) *typeface {
-	plain := builtinFonts().covers(cluster)
+	plain := builtin().covers(cluster)
 	if plain && !slices.Contains(cluster, emojiSelector) {
-		return builtinFonts()
+		return builtin()
 	}
 	// Many fonts contain a few letters of other scripts. Joining and conjuncts need the whole word in one font.
 	script := strings.ReplaceAll(scriptName(cluster[0]), "_", " ")
@@ -150,7 +150,7 @@ func findFont(cluster []rune, installed func() []*typeface) *typeface {
 		}
 	}
 	if plain {
-		return builtinFonts()
+		return builtin()
 	}
 	for _, t := range fonts {
 		if t.covers(cluster) {

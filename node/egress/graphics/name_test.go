@@ -1,4 +1,4 @@
-package compose
+package graphics
 
 import (
 	"slices"
@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func joinImages(clusters [][]rune) string { return string(slices.Concat(clusters...)) }
+func join(clusters [][]rune) string { return string(slices.Concat(clusters...)) }
 
 func TestNamesAreOneShortLine(t *testing.T) {
 	for name, want := range map[string]string{
@@ -21,7 +21,7 @@ func TestNamesAreOneShortLine(t *testing.T) {
 		strings.Repeat("👩🏽\u200d💻", 100):   strings.Repeat("👩🏽\u200d💻", 16) + "…",
 		strings.Repeat(" ", 2*maxNameSize): "",
 	} {
-		if got := joinImages(graphemes(name)); got != want {
+		if got := join(graphemes(name)); got != want {
 			t.Errorf("%.40q becomes %q, want %q", name, got, want)
 		}
 	}
@@ -33,7 +33,7 @@ func TestInitials(t *testing.T) {
 		"дмитрий иванов": "ДИ", "王小明": "王", "محمد علي": "م", "किरण राव": "कि", "เกษม": "ก", "🎉 Ada": "A", "👩🏽\u200d💻🎉": "👩🏽\u200d💻",
 		"+33 1 23": "", "": "",
 	} {
-		if got := joinImages(initials(graphemes(name))); got != want {
+		if got := join(initials(graphemes(name))); got != want {
 			t.Errorf("%q has the initials %q, want %q", name, got, want)
 		}
 	}

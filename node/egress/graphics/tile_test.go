@@ -1,4 +1,4 @@
-package compose
+package graphics
 
 import (
 	"bytes"

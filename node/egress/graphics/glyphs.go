@@ -1,4 +1,4 @@
-package compose
+package graphics
 
 import (
 	"bytes"
@@ -18,7 +18,7 @@ import (
 const capHeight = 0.7
 
 // draw draws the line from the left edge of box, with its capitals centred vertically. Nothing is drawn outside box.
-func (l textLine) draw(dst *image.RGBA, box image.Rectangle, c color.RGBA) {
+func (l line) draw(dst *image.RGBA, box image.Rectangle, c color.RGBA) {
 	if box = box.Intersect(dst.Rect); len(l) == 0 || box.Empty() {
 		return
 	}

@@ -1,4 +1,4 @@
-package compose
+package graphics
 
 import (
 	"os"
@@ -11,8 +11,8 @@ import (
 	"github.com/go-text/typesetting/shaping"
 )
 
-// withoutSystemFonts returns a painter for a machine without fonts.
-func withoutSystemFonts(missingFont func(error)) *painter {
+// withoutSystemFonts returns a Painter for a machine without fonts.
+func withoutSystemFonts(missingFont func(error)) *Painter {
 	p := NewPainter(missingFont)
 	p.text.installed = func() []*typeface { return nil }
 	return p
@@ -25,14 +25,14 @@ func needFont(t *testing.T, file string) {
 	}
 }
 
-func (l textLine) glyphs() (out []shaping.Glyph) {
+func (l line) glyphs() (out []shaping.Glyph) {
 	for _, run := range l {
 		out = append(out, run.Glyphs...)
 	}
 	return out
 }
 
-func (l textLine) hasBoxes() bool {
+func (l line) hasBoxes() bool {
 	return slices.ContainsFunc(l.glyphs(), func(g shaping.Glyph) bool { return g.GlyphID == 0 })
 }
 

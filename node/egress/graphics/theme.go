@@ -1,4 +1,4 @@
-package compose
+package graphics
 
 import (
 	"hash/fnv"
@@ -43,8 +43,8 @@ func themeOf(light bool) *theme {
 	return &darkTheme
 }
 
-// tileBackground returns the colour of the frame around the tiles.
-func tileBackground(light bool) color.RGBA { return themeOf(light).background }
+// Background returns the colour of the frame around the tiles.
+func Background(light bool) color.RGBA { return themeOf(light).background }
 
 // avatarColor returns a participant's colour, which is the same on every node and in every recording.
 func avatarColor(identity string) color.RGBA {

@@ -1,4 +1,4 @@
-package compose
+package graphics
 
 import (
 	"image"
@@ -22,20 +22,20 @@ type Tile struct {
 	More int
 }
 
-// painter draws tiles. It is not safe for concurrent use.
-type painter struct{ text typesetter }
+// Painter draws tiles. It is not safe for concurrent use.
+type Painter struct{ text typesetter }
 
-// NewPainter returns a painter. It calls missingFont, which may be nil, once for each script that no installed font
+// NewPainter returns a Painter. It calls missingFont, which may be nil, once for each script that no installed font
 // covers.
-func NewPainter(missingFont func(error)) *painter {
-	return &painter{typesetter{
-		installed: systemFonts, missingFont: missingFont, reported: make(map[string]bool),
-		faces: make(map[*typeface]*font.Face),
+func NewPainter(missingFont func(error)) *Painter {
+	return &Painter{typesetter{
+		installed: systemFonts, missingFont: missingFont,
+		reported: make(map[string]bool), faces: make(map[*typeface]*font.Face),
 	}}
 }
 
 // Placeholder returns the complete, opaque image of a tile without video.
-func (p *painter) Placeholder(t Tile) *image.RGBA {
+func (p *Painter) Placeholder(t Tile) *image.RGBA {
 	colors, name := themeOf(t.Light), graphemes(t.Name)
 	out := filled(image.Rect(0, 0, t.Width, t.Height), colors.tile)
 	switch {
@@ -52,7 +52,7 @@ func (p *painter) Placeholder(t Tile) *image.RGBA {
 
 // Overlays returns the images to draw over a tile's video. The bounds of each are its position in the tile. They do not
 // overlap, and all coordinates are even, as 4:2:0 video requires.
-func (p *painter) Overlays(t Tile) []*image.RGBA {
+func (p *Painter) Overlays(t Tile) []*image.RGBA {
 	return append(p.label(t, graphemes(t.Name), videoLabel), border(t)...)
 }
 
@@ -60,19 +60,19 @@ func (p *painter) Overlays(t Tile) []*image.RGBA {
 func (t Tile) fontSize() int { return 9 + min(t.Width, t.Height)/32 }
 
 // borderWidth returns the width of the speaker's border in pixels.
-func (t Tile) borderWidth() int { return evenSize(2 + t.fontSize()/8) }
+func (t Tile) borderWidth() int { return even(2 + t.fontSize()/8) }
 
 // label returns the name and the muted icon in the lower left corner, or nothing if there is no room or nothing to say.
-func (p *painter) label(t Tile, name [][]rune, colors labelColors) []*image.RGBA {
+func (p *Painter) label(t Tile, name [][]rune, colors labelColors) []*image.RGBA {
 	size := t.fontSize()
 	// The height leaves room for the marks above and below Thai, Indic and Vietnamese letters.
-	height, padding := evenSize(size*7/4), size/2
-	margin := max(evenSize(size/2), t.borderWidth())
+	height, padding := even(size*7/4), size/2
+	margin := max(even(size/2), t.borderWidth())
 	icon, spacing := 0, 0
 	if t.Muted {
 		icon, spacing = size*9/8, size/4
 	}
-	room := evenSize(t.Width-2*margin) - 2*padding - icon
+	room := even(t.Width-2*margin) - 2*padding - icon
 	if room < 0 || t.Height < height+2*margin {
 		return nil
 	}
@@ -83,7 +83,7 @@ func (p *painter) label(t Tile, name [][]rune, colors labelColors) []*image.RGBA
 		}
 		text, spacing = nil, 0
 	}
-	width, bottom := evenSize(2*padding+icon+spacing+text.width()+1), evenSize(t.Height-margin)
+	width, bottom := even(2*padding+icon+spacing+text.width()+1), even(t.Height-margin)
 	out := image.NewRGBA(image.Rect(margin, bottom-height, margin+width, bottom))
 	roundedBox(float64(width)/float64(height)).fill(out, out.Rect, colors.box)
 	shape(mutedMicrophone).fill(out, image.Rect(0, 0, icon, icon).Add(out.Rect.Min).Add(image.Pt(padding, (height-icon)/2)), colors.muted)
@@ -106,9 +106,9 @@ func border(t Tile) []*image.RGBA {
 }
 
 // drawAvatar draws a disc in the centre of a tile, with the text on it, or a silhouette if that cannot be drawn.
-func (p *painter) drawAvatar(dst *image.RGBA, text [][]rune, c color.RGBA) {
+func (p *Painter) drawAvatar(dst *image.RGBA, text [][]rune, c color.RGBA) {
 	const discShare, textShare, maxTextWidthShare = 0.42, 0.42, 0.76 // of the tile's short side, then of the disc
-	diameter := evenSize(int(discShare * float64(min(dst.Rect.Dx(), dst.Rect.Dy()))))
+	diameter := even(int(discShare * float64(min(dst.Rect.Dx(), dst.Rect.Dy()))))
 	box := image.Rect(0, 0, diameter, diameter).Add(dst.Rect.Max.Sub(image.Pt(diameter, diameter)).Div(2))
 	shape(disc).fill(dst, box, c)
 	if len(text) == 0 || !p.text.canDraw(text) {
@@ -130,4 +130,4 @@ func filled(r image.Rectangle, c color.RGBA) *image.RGBA {
 	return out
 }
 
-func evenSize(n int) int { return n &^ 1 }
+func even(n int) int { return n &^ 1 }
