@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"maille/node/config"
+	"maille/node/config/migrate/yamltree"
 )
 
 // File is a configuration file and its content.
@@ -19,7 +20,7 @@ type File struct {
 
 // A value is one setting and its source: "livekit.yaml:12", a variable or a flag.
 type value struct {
-	node   *yamlNode
+	node   *yamltree.Node
 	origin string
 }
 
@@ -36,7 +37,7 @@ type document struct {
 func parse(f File, t *table) (*document, error) {
 	d := &document{table: t, values: make(map[string]value), unknown: make(map[string]value)}
 	name := filepath.Base(f.Path)
-	switch all, err := parseYAML(f.Text); {
+	switch all, err := yamltree.Parse(f.Text); {
 	case err != nil:
 		return nil, &config.Error{Origin: name, Text: "invalid YAML: " + err.Error() + syntaxHint(f.Text)}
 	case len(all) == 0:
@@ -63,7 +64,7 @@ func syntaxHint(text []byte) string {
 }
 
 // section reads the keys under prefix. It only descends into the table's sections, which limits the expansion of aliases.
-func (d *document) section(file, prefix string, n *yamlNode) error {
+func (d *document) section(file, prefix string, n *yamltree.Node) error {
 	entries, ok := n.Entries()
 	if !ok {
 		return &config.Error{Origin: at(file, n.Line), Text: `expected settings in the form "key: value", with each key only once`}
@@ -72,15 +73,15 @@ func (d *document) section(file, prefix string, n *yamlNode) error {
 		entry, key := entries[name], prefix+name
 		v := value{entry, at(file, entry.Line)}
 		shape, known := d.table.shapes[key]
-		empty := v.node.IsNull() || v.node.Kind == yamlMapping && len(v.node.Items) == 0
+		empty := v.node.IsNull() || v.node.Kind == yamltree.Mapping && len(v.node.Items) == 0
 		switch {
 		case strings.Contains(name, "."):
 			d.unknown[key] = v
 		case empty && (known || d.table.sections[key]):
 			d.written = append(d.written, key)
-		case known && (shape == structured || v.node.Kind == yamlScalar):
+		case known && (shape == structured || v.node.Kind == yamltree.Scalar):
 			d.values[key], d.written = v, append(d.written, key)
-		case d.table.sections[key] && v.node.Kind == yamlMapping:
+		case d.table.sections[key] && v.node.Kind == yamltree.Mapping:
 			if err := d.section(file, key+".", v.node); err != nil {
 				return err
 			}

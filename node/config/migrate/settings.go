@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"maille/node/config"
+	"maille/node/config/migrate/yamltree"
 )
 
 func (t *translation) keys() {
@@ -18,7 +19,7 @@ func (t *translation) keys() {
 		if text, ok := t.secretFile(from, path); ok && (!decodeText(text, &keys) || len(keys) == 0) {
 			t.fail(from, "must contain "+form)
 		}
-	} else if n := t.values[from].node; n != nil && n.Kind == yamlScalar { // from a flag or a variable
+	} else if n := t.values[from].node; n != nil && n.Kind == yamltree.Scalar { // from a flag or a variable
 		if !decodeText([]byte(n.Text), &keys) {
 			t.fail(from, "must be "+form)
 		}
@@ -32,7 +33,7 @@ func (t *translation) keys() {
 
 // decodeText reads the first YAML document in text, if there is one.
 func decodeText(text []byte, out any) (ok bool) {
-	all, err := parseYAML(text)
+	all, err := yamltree.Parse(text)
 	return err == nil && (len(all) == 0 || all[0].Root.Decode(out))
 }
 

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"maille/node/config/migrate/yamltree"
 )
 
 // The methods in this file return the zero value for a key that is not set. They record an error for an invalid value,
@@ -21,7 +23,7 @@ func (t *translation) has(key string) bool { return t.values[key].node != nil }
 func (t *translation) isZero(key string) bool {
 	n := t.values[key].node
 	switch {
-	case n.Kind != yamlScalar:
+	case n.Kind != yamltree.Scalar:
 		return len(n.Items) == 0
 	case t.table.shapes[key] == boolean:
 		return !t.flag(key)
@@ -45,7 +47,7 @@ func (t *translation) text(key string) (s string) {
 func (t *translation) flag(key string) bool {
 	s := t.text(key)
 	on, err := strconv.ParseBool(s)
-	if err != nil && t.has(key) && (s == "" || !yamlPlain(s).Decode(&on)) {
+	if err != nil && t.has(key) && (s == "" || !yamltree.Plain(s).Decode(&on)) {
 		t.fail(key, "must be true or false")
 	}
 	return on
@@ -53,7 +55,7 @@ func (t *translation) flag(key string) bool {
 
 func (t *translation) number(key string) int64 {
 	var f float64
-	if s := t.text(key); s != "" && !yamlPlain(s).Decode(&f) {
+	if s := t.text(key); s != "" && !yamltree.Plain(s).Decode(&f) {
 		t.fail(key, "must be a number")
 		return 0
 	}
@@ -72,7 +74,7 @@ func (t *translation) duration(key string) (d time.Duration) {
 
 // list also accepts a single value, which it splits at commas.
 func (t *translation) list(key string) (out []string) {
-	if t.has(key) && t.values[key].node.Kind == yamlScalar {
+	if t.has(key) && t.values[key].node.Kind == yamltree.Scalar {
 		return strings.FieldsFunc(t.text(key), func(r rune) bool { return r == ',' || r == ' ' })
 	}
 	t.decode(key, &out, "a list of single values")

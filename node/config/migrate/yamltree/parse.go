@@ -1,4 +1,9 @@
-package migrate
+// Package yamltree reads YAML as LiveKit's server does, and keeps the line of each value.
+//
+// It uses only the parser of goccy/go-yaml. That library's decoder differs from go.yaml.in/yaml/v3, which LiveKit uses:
+// it rewrites a secret such as 0123 as a number, and has other spellings for numbers and booleans. The whole module
+// cannot use v3 instead, because v3 refuses valid node configurations, such as [::1] and [turn:host?transport=tcp].
+package yamltree
 
 import (
 	"encoding/base64"
@@ -12,75 +17,69 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// parseYAML reads YAML as LiveKit's server does, and keeps the line of each value.
-//
-// It uses only the parser of goccy/go-yaml. That library's decoder differs from go.yaml.in/yaml/v3, which LiveKit uses:
-// it rewrites a secret such as 0123 as a number, and has other spellings for numbers and booleans. The whole module
-// cannot use v3 instead, because v3 refuses valid node configurations, such as [::1] and [turn:host?transport=tcp].
-
-// yamlKind is the form of a yamlNode.
-type yamlKind int
+// Kind is the form of a Node.
+type Kind int
 
 // Values of Kind.
 const (
-	yamlScalar yamlKind = iota
-	yamlSequence
-	yamlMapping
+	Scalar Kind = iota
+	Sequence
+	Mapping
 )
 
-// yamlNode is a value. An alias is a copy of its anchor's yamlNode, with its own Line.
-type yamlNode struct {
-	Kind yamlKind
+// Node is a value. An alias is a copy of its anchor's Node, with its own Line.
+type Node struct {
+	Kind Kind
 	Line int
 	// Text is a scalar as it was written, without quotes and escapes.
 	Text string
 	// Items holds the elements of a sequence, or the values of a mapping.
-	Items []*yamlNode
+	Items []*Node
 
-	keys     []*yamlNode // of a mapping, parallel to Items
-	isString bool        // quotes or a tag prevent Text from being read as null, a boolean or a number
-	size     int         // descendants with aliases expanded, up to expansionLimit
+	keys     []*Node // of a mapping, parallel to Items
+	isString bool    // quotes or a tag prevent Text from being read as null, a boolean or a number
+	size     int     // descendants with aliases expanded, up to expansionLimit
 }
 
 // expansionLimit stops aliases that multiply each other, in nodes. It allows 500,000 API keys.
 const expansionLimit = 1 << 20
 
-// yamlPlain returns text as an unquoted scalar, whose type depends on its spelling.
-func yamlPlain(text string) *yamlNode { return &yamlNode{Text: text} }
+// Plain returns text as an unquoted scalar, whose type depends on its spelling.
+func Plain(text string) *Node { return &Node{Text: text} }
 
-// yamlDocument is one document of a file.
-type yamlDocument struct {
+// Document is one document of a file.
+type Document struct {
 	Line int
-	Root *yamlNode
+	Root *Node
 }
 
-// yamlError is a syntax error. It quotes no value, which may be secret.
-type yamlError struct {
+// Error is a syntax error. It quotes no value, which may be secret.
+type Error struct {
 	Line int
 	Text string
 }
 
-func (e *yamlError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Text) }
+func (e *Error) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Text) }
 
 // quotation matches the end of a parser's message, if it repeats the input.
 var quotation = regexp.MustCompile(`(?s)(: | "|^").*`)
 
-// parseYAML returns the documents of a file that are not empty.
-func parseYAML(text []byte) (documents []yamlDocument, err error) {
+// Parse returns the documents of a file that are not empty.
+func Parse(text []byte) (documents []Document, err error) {
 	tokens, err := tokenize(text)
 	if err != nil {
 		return nil, err
 	}
 	file, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey())
 	if y, ok := errors.AsType[yaml.Error](err); ok && y.GetToken() != nil {
-		return nil, &yamlError{y.GetToken().Position.Line, quotation.ReplaceAllString(y.GetMessage(), "")}
+		return nil, &Error{y.GetToken().Position.Line, quotation.ReplaceAllString(y.GetMessage(), "")}
 	} else if err != nil {
 		return nil, errors.New("the text cannot be parsed")
 	}
-	b := treeBuilder{anchors: make(map[string]*yamlNode)}
+	b := builder{anchors: make(map[string]*Node)}
 	for _, doc := range file.Docs {
 		if root := b.node(doc.Body); !root.IsNull() {
-			d := yamlDocument{root.Line, root}
+			d := Document{root.Line, root}
 			if doc.Start != nil {
 				d.Line = doc.Start.Position.Line
 			}
@@ -90,20 +89,20 @@ func parseYAML(text []byte) (documents []yamlDocument, err error) {
 	return documents, b.err
 }
 
-// treeBuilder converts the parser's syntax tree.
-type treeBuilder struct {
-	anchors map[string]*yamlNode
+// builder converts the parser's syntax tree.
+type builder struct {
+	anchors map[string]*Node
 	err     error // the first one
 }
 
-func (b *treeBuilder) fail(line int, text string) {
+func (b *builder) fail(line int, text string) {
 	if b.err == nil {
-		b.err = &yamlError{line, text}
+		b.err = &Error{line, text}
 	}
 }
 
-func (b *treeBuilder) node(from ast.Node) *yamlNode {
-	n := new(yamlNode)
+func (b *builder) node(from ast.Node) *Node {
+	n := new(Node)
 	if from == nil {
 		return n
 	}
@@ -125,12 +124,12 @@ func (b *treeBuilder) node(from ast.Node) *yamlNode {
 		n = b.node(from.Value)
 		b.applyTag(n, start.Value)
 	case *ast.SequenceNode:
-		n.Kind = yamlSequence
+		n.Kind = Sequence
 		for _, item := range from.Values {
 			n.Items = append(n.Items, b.child(n, item))
 		}
 	case ast.MapNode:
-		n.Kind = yamlMapping
+		n.Kind = Mapping
 		for entry := from.MapRange(); entry.Next(); {
 			n.keys = append(n.keys, b.child(n, entry.Key()))
 			n.Items = append(n.Items, b.child(n, entry.Value()))
@@ -146,13 +145,13 @@ func (b *treeBuilder) node(from ast.Node) *yamlNode {
 	return n
 }
 
-func (b *treeBuilder) child(parent *yamlNode, from ast.Node) *yamlNode {
+func (b *builder) child(parent *Node, from ast.Node) *Node {
 	n := b.node(from)
 	parent.size = min(parent.size+1+n.size, expansionLimit)
 	return n
 }
 
-func (b *treeBuilder) applyTag(n *yamlNode, tag string) {
+func (b *builder) applyTag(n *Node, tag string) {
 	switch tag {
 	case "!":
 	case "!!null", "!!bool", "!!int", "!!float", "!!merge":

@@ -1,4 +1,4 @@
-package migrate
+package yamltree
 
 import (
 	"cmp"
@@ -11,33 +11,33 @@ import (
 )
 
 // spelled reports whether n is one of the words, in lower case, in upper case or capitalised.
-func (n *yamlNode) spelled(words ...string) bool {
-	return n.Kind == yamlScalar && slices.ContainsFunc(words, func(w string) bool {
+func (n *Node) spelled(words ...string) bool {
+	return n.Kind == Scalar && slices.ContainsFunc(words, func(w string) bool {
 		return n.Text == w || n.Text == strings.ToUpper(w) || n.Text == strings.ToUpper(w[:1])+w[1:]
 	})
 }
 
 // IsNull reports whether n stands for no value.
-func (n *yamlNode) IsNull() bool {
-	return n.Kind == yamlScalar && !n.isString && (n.Text == "" || n.spelled("null", "~"))
+func (n *Node) IsNull() bool {
+	return n.Kind == Scalar && !n.isString && (n.Text == "" || n.spelled("null", "~"))
 }
 
 // Entries returns the values of a mapping by key. Its own keys override merged ones (<<), and earlier merged mappings
 // override later ones. It fails if n is not a mapping or repeats a key.
-func (n *yamlNode) Entries() (entries map[string]*yamlNode, ok bool) {
-	entries = make(map[string]*yamlNode)
+func (n *Node) Entries() (entries map[string]*Node, ok bool) {
+	entries = make(map[string]*Node)
 	return entries, n.addEntries(entries)
 }
 
-func (n *yamlNode) addEntries(entries map[string]*yamlNode) bool {
-	var merged []*yamlNode
+func (n *Node) addEntries(entries map[string]*Node) bool {
+	var merged []*Node
 	seen := make(map[string]bool)
 	for i, key := range n.keys {
 		switch value := n.Items[i]; {
-		case key.Kind != yamlScalar || seen[key.Text]:
+		case key.Kind != Scalar || seen[key.Text]:
 			return false
 		case key.Text == "<<" && !key.isString:
-			if merged = []*yamlNode{value}; value.Kind == yamlSequence {
+			if merged = []*Node{value}; value.Kind == Sequence {
 				merged = value.Items
 			}
 			if value.size == expansionLimit {
@@ -48,18 +48,16 @@ func (n *yamlNode) addEntries(entries map[string]*yamlNode) bool {
 		}
 		seen[key.Text] = true
 	}
-	return n.Kind == yamlMapping && !slices.ContainsFunc(merged, func(m *yamlNode) bool {
-		return !m.addEntries(entries)
-	})
+	return n.Kind == Mapping && !slices.ContainsFunc(merged, func(m *Node) bool { return !m.addEntries(entries) })
 }
 
 // Decode stores n in what out points to, and reports whether it fits. The key of a struct field is its yaml tag, or its
 // name in lower case. Unknown keys and null values are skipped.
-func (n *yamlNode) Decode(out any) bool {
+func (n *Node) Decode(out any) bool {
 	return n.size < expansionLimit && n.decode(reflect.ValueOf(out).Elem())
 }
 
-func (n *yamlNode) decode(out reflect.Value) bool {
+func (n *Node) decode(out reflect.Value) bool {
 	switch {
 	case n.IsNull():
 		return true
@@ -68,20 +66,20 @@ func (n *yamlNode) decode(out reflect.Value) bool {
 		ok := n.decode(v)
 		out.Set(v)
 		return ok
-	case n.Kind == yamlSequence:
+	case n.Kind == Sequence:
 		return out.Kind() == reflect.Slice && n.decodeItems(out)
-	case n.Kind == yamlMapping:
+	case n.Kind == Mapping:
 		return n.decodeEntries(out)
 	}
 	return n.decodeScalar(out)
 }
 
 // natural returns a value of the type that n has if no other is asked for.
-func (n *yamlNode) natural() any {
+func (n *Node) natural() any {
 	switch {
-	case n.Kind == yamlSequence:
+	case n.Kind == Sequence:
 		return []any(nil)
-	case n.Kind == yamlMapping:
+	case n.Kind == Mapping:
 		return map[string]any(nil)
 	case !n.isString && n.spelled("true", "false"):
 		return false
@@ -89,7 +87,7 @@ func (n *yamlNode) natural() any {
 	return cmp.Or[any](n.number(), "")
 }
 
-func (n *yamlNode) decodeItems(out reflect.Value) bool {
+func (n *Node) decodeItems(out reflect.Value) bool {
 	out.Set(reflect.MakeSlice(out.Type(), 0, len(n.Items)))
 	for _, item := range n.Items {
 		v := reflect.New(out.Type().Elem()).Elem()
@@ -103,7 +101,7 @@ func (n *yamlNode) decodeItems(out reflect.Value) bool {
 	return true
 }
 
-func (n *yamlNode) decodeEntries(out reflect.Value) bool {
+func (n *Node) decodeEntries(out reflect.Value) bool {
 	entries, ok := n.Entries()
 	switch out.Kind() {
 	case reflect.Map:
@@ -127,7 +125,7 @@ func (n *yamlNode) decodeEntries(out reflect.Value) bool {
 	return ok
 }
 
-func (n *yamlNode) decodeScalar(out reflect.Value) bool {
+func (n *Node) decodeScalar(out reflect.Value) bool {
 	switch p := out.Addr().Interface().(type) {
 	case *string:
 		*p = n.Text
@@ -151,7 +149,7 @@ func (n *yamlNode) decodeScalar(out reflect.Value) bool {
 func asFloat(v reflect.Value) float64 { return v.Convert(reflect.TypeFor[float64]()).Float() }
 
 // number returns an int64, a uint64, a float64 or nil. As in YAML 1.1, 010 is octal and underscores are ignored.
-func (n *yamlNode) number() any {
+func (n *Node) number() any {
 	if n.isString || strings.IndexAny(n.Text, "+-.0123456789") != 0 {
 		return nil
 	}
