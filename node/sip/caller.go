@@ -10,7 +10,7 @@ import (
 	"github.com/emiago/sipgo/sip"
 
 	"maille/node/room/sid"
-	"maille/node/sip/registry"
+	"maille/node/sip/number"
 	"maille/node/sip/siptext"
 )
 
@@ -40,9 +40,9 @@ func callerOf(req *sip.Request, address netip.Addr) caller {
 		rawCalling: userOf(from.Address), host: siptext.Decode(from.Address.Host), callID: siptext.Decode(req.CallID().Value()),
 		tag: siptext.Decode(tag), ticket: siptext.Decode(ticket), address: address, id: sid.New("SCL_"),
 	}
-	who.calling, who.withheld = registry.CleanNumber(who.rawCalling), isAnonymous(who.rawCalling, who.host) ||
-		asksForPrivacy(req)
-	if !registry.IsNumber(who.calling) {
+	who.calling = number.Clean(who.rawCalling)
+	who.withheld = isAnonymous(who.rawCalling, who.host) || asksForPrivacy(req)
+	if !number.Is(who.calling) {
 		who.calling = cmp.Or(assertedNumber(req), who.calling)
 	}
 	return who.callingTo(cmp.Or(userOf(req.Recipient), userOf(req.To().Address)))
@@ -50,7 +50,7 @@ func callerOf(req *sip.Request, address netip.Addr) caller {
 
 // callingTo returns c with another called party, given as the user part of a URI.
 func (c caller) callingTo(user string) caller {
-	c.called, c.rawCalled = registry.CleanNumber(user), user
+	c.called, c.rawCalled = number.Clean(user), user
 	return c
 }
 
@@ -67,7 +67,7 @@ func userOf(uri sip.Uri) string {
 	}
 	text := siptext.Decode(uri.Raw())
 	digits, _, _ := strings.Cut(text, ";")
-	return registry.CompactNumber(digits) + text[len(digits):]
+	return number.Compact(digits) + text[len(digits):]
 }
 
 // assertedNumber returns the first telephone number in P-Asserted-Identity, or "". The header can hold a SIP URI and a
@@ -80,7 +80,7 @@ func assertedNumber(req *sip.Request) string {
 		for _, value := range splitAddresses(h.Value()) {
 			var uri sip.Uri
 			if _, err := sip.ParseAddressValue(strings.TrimSpace(value), &uri, nil); err == nil {
-				if n := registry.CleanNumber(userOf(uri)); registry.IsNumber(n) {
+				if n := number.Clean(userOf(uri)); number.Is(n) {
 					return n
 				}
 			}
@@ -145,11 +145,10 @@ const subscriberDigits = 7
 // disclosed returns the attributes that do not contain a withheld number. Trunks repeat the number in headers of their
 // own, and some in the Call-ID.
 func (c caller) disclosed(attributes map[string]string) map[string]string {
-	if digits := registry.CompactNumber(c.calling); c.withheld && registry.IsNumber(digits) &&
-		len(digits) >= subscriberDigits {
+	if digits := number.Compact(c.calling); c.withheld && number.Is(digits) && len(digits) >= subscriberDigits {
 		attributes = maps.Clone(attributes)
 		maps.DeleteFunc(attributes, func(_, value string) bool {
-			return strings.Contains(registry.CompactNumber(value), digits[len(digits)-subscriberDigits:])
+			return strings.Contains(number.Compact(value), digits[len(digits)-subscriberDigits:])
 		})
 	}
 	return attributes
@@ -169,9 +168,7 @@ func fitOf(list []string, raw, clean string, same func(listed string) bool) fit 
 	switch {
 	case len(list) == 0:
 		return unlimited
-	case slices.ContainsFunc(list, func(listed string) bool {
-		return registry.IdenticalNumbers(listed, cmp.Or(raw, clean))
-	}):
+	case slices.ContainsFunc(list, func(listed string) bool { return number.Identical(listed, cmp.Or(raw, clean)) }):
 		return identical
 	case slices.ContainsFunc(list, same):
 		return equivalent
@@ -183,7 +180,7 @@ func fitOf(list []string, raw, clean string, same func(listed string) bool) fit 
 // number: 0612345678 from a French trunk is not +31612345678.
 func (c caller) callingFit(list []string) fit {
 	return fitOf(list, c.rawCalling, c.calling, func(listed string) bool {
-		return registry.EquivalentNumbers(listed, c.calling, c.region)
+		return number.Equivalent(listed, c.calling, c.region)
 	})
 }
 
@@ -193,8 +190,8 @@ func (c caller) calledFit(list []string) fit {
 }
 
 func (c caller) isCalled(listed string) bool {
-	return registry.SimilarNumbers(listed, c.called) &&
-		registry.EquivalentNumbers(listed, c.called, cmp.Or(registry.NumberRegion(c.called, listed), c.region))
+	return number.Similar(listed, c.called) &&
+		number.Equivalent(listed, c.called, cmp.Or(number.Region(c.called, listed), c.region))
 }
 
 // through returns c as a call on trunk t. The country is that of the called number, or else of the trunk's other numbers.
@@ -203,8 +200,8 @@ func (c caller) through(t *trunk) caller {
 	if i := slices.IndexFunc(t.Numbers, c.isCalled); i >= 0 {
 		hints = append(hints, t.Numbers[i])
 	}
-	if c.trunk, c.region = t.SipTrunkId, registry.NumberRegion(hints...); c.region == "" {
-		c.region = registry.NumberRegion(t.Numbers...)
+	if c.trunk, c.region = t.SipTrunkId, number.Region(hints...); c.region == "" {
+		c.region = number.Region(t.Numbers...)
 	}
 	return c
 }

@@ -1,6 +1,6 @@
 // Package sip lets participants join meetings by phone (SIP, RFC 3261), and serves the livekit.SIP API. Package registry
-// stores the trunks and dispatch rules and compares telephone numbers, and package siptext escapes and decodes
-// the text of SIP messages.
+// stores the trunks and dispatch rules, package number compares telephone numbers, and package siptext escapes and
+// decodes the text of SIP messages.
 //
 // # Inbound calls
 //

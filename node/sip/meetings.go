@@ -6,7 +6,7 @@ import (
 	"maps"
 
 	"maille/node/room"
-	"maille/node/sip/registry"
+	"maille/node/sip/number"
 	"maille/proto/livekit"
 )
 
@@ -99,7 +99,7 @@ func (s *Service) withMeetings(who caller, m menu) menu {
 		return m
 	}
 	dialIn, pinLength := (*meetings).DialIn()
-	if dialIn == "" || who.calledFit([]string{registry.CompactNumber(dialIn)}) == excluded {
+	if dialIn == "" || who.calledFit([]string{number.Compact(dialIn)}) == excluded {
 		return m
 	}
 	longest, name := m.longest, who.participant(&livekit.SIPDispatchRuleInfo{HidePhoneNumber: true}).Name

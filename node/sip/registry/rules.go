@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"maille/node/sip/number"
 	"maille/node/store"
 	"maille/proto/livekit"
 )
@@ -109,9 +110,8 @@ func (r *Registry) conflict(a, b *livekit.SIPDispatchRuleInfo) bool {
 
 // MatchesTrunkID reports whether the trunk_ids of a rule are empty or contain id.
 func MatchesTrunkID(rule *livekit.SIPDispatchRuleInfo, id string) bool {
-	return len(rule.TrunkIds) == 0 || slices.ContainsFunc(rule.TrunkIds, func(listed string) bool {
-		return IdenticalNumbers(listed, id)
-	})
+	return len(rule.TrunkIds) == 0 ||
+		slices.ContainsFunc(rule.TrunkIds, func(listed string) bool { return number.Identical(listed, id) })
 }
 
 // overlap reports whether two lists have a value in common, ignoring a leading +. An empty list contains every value.

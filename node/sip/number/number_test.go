@@ -1,4 +1,4 @@
-package registry
+package number
 
 import "testing"
 
@@ -18,7 +18,7 @@ func TestClean(t *testing.T) {
 		"100%":                               "100%",
 		"":                                   "",
 	} {
-		if got := CleanNumber(user); got != want {
+		if got := Clean(user); got != want {
 			t.Errorf("%q: %q, want %q", user, got, want)
 		}
 	}
@@ -47,7 +47,7 @@ func TestEquivalent(t *testing.T) {
 		{"+498000", "8000", "DE", false},
 		{"1800FLOWERS", "18003569377", "US", false},
 	} {
-		if EquivalentNumbers(tt.a, tt.b, tt.region) != tt.want || EquivalentNumbers(tt.b, tt.a, tt.region) != tt.want {
+		if Equivalent(tt.a, tt.b, tt.region) != tt.want || Equivalent(tt.b, tt.a, tt.region) != tt.want {
 			t.Errorf("%q and %q in %q: want %t", tt.a, tt.b, tt.region, tt.want)
 		}
 	}
@@ -60,16 +60,16 @@ func TestRegion(t *testing.T) {
 		"US": {"4930901820", "+14930901820"},
 		"":   {"8000", "alice", "0199000000"},
 	} {
-		if got := NumberRegion(numbers...); got != want {
+		if got := Region(numbers...); got != want {
 			t.Errorf("%q: %q, want %q", numbers, got, want)
 		}
 	}
 }
 
-func FuzzCleanNumber(f *testing.F) {
+func FuzzClean(f *testing.F) {
 	f.Add("0199000000;phone-context=%2B33")
 	f.Fuzz(func(t *testing.T, user string) {
-		if n := CleanNumber(user); n != user && !EquivalentNumbers(n, n, NumberRegion(n)) {
+		if n := Clean(user); n != user && !Equivalent(n, n, Region(n)) {
 			t.Errorf("%q becomes %q, which is not a number", user, n)
 		}
 	})
