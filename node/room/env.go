@@ -8,7 +8,7 @@ import (
 	"maille/node/limits/overload"
 	"maille/node/limits/sizelimit"
 	"maille/node/quality/connevent"
-	"maille/node/room/delivery"
+	"maille/node/room/data"
 	"maille/node/room/events"
 	"maille/node/room/media"
 	"maille/node/rtc"
@@ -17,19 +17,12 @@ import (
 	"maille/relay/fault"
 )
 
-// Env is everything that a room uses of its node. Package rooms implements it.
+// Env is everything that a room uses of its node. Package rooms implements it. Most calls come from the room's loop, so
+// no method may wait for that room.
 type Env interface {
 	media.Node
-	Host
-	Settings
-	Credentials
-	Registry
-	Peers
-	SessionStore
-}
+	data.Node
 
-// Host is the process in which a room runs.
-type Host interface {
 	Engine() *rtc.Engine
 	Version() string
 	// Events returns the node's event log.
@@ -37,27 +30,21 @@ type Host interface {
 	// Observe publishes an event about a client's connection. It must not block.
 	Observe(connevent.Event)
 	Overload() *overload.Gate
-	// DataBudget limits the reliable data that all rooms keep for slow readers.
-	DataBudget() *delivery.Budget
 	// CPU returns the node's CPU utilisation, from 0 to 1.
 	CPU() float64
 	// Faults recovers the room's panics.
 	Faults() *fault.Monitor
-}
 
-// Settings reads the node's current configuration.
-type Settings interface {
+	// RemoteUnmute, Limits and Audio read the node's current configuration.
 	RemoteUnmute() bool
 	Limits() sizelimit.Set
 	Audio() config.Audio
 	// NodeAttribute reports whether the maille.node attribute should be set on participants.
 	NodeAttribute() bool
+
 	// Allows reports whether the tokens of an API key can join a room.
 	Allows(key, room string) bool
-}
 
-// Credentials issues and revokes what clients authenticate with.
-type Credentials interface {
 	// Token signs a new token for a participant (LiveKit's refresh_token).
 	Token(c *auth.Claims) string
 	// Verify returns the claims of a result of Token, from any node.
@@ -67,10 +54,7 @@ type Credentials interface {
 	TokenRevoked(c *auth.Claims) bool
 	// ICEServers returns the STUN and TURN servers for a client with the given claims.
 	ICEServers(c *auth.Claims) []*livekit.ICEServer
-}
 
-// Registry holds the node's open rooms. Its methods are called on a room's loop, so they must not wait for that room.
-type Registry interface {
 	// Idle is called by a standby that is no longer needed.
 	Idle(r *Room)
 	// Visited is called when a room gets its first participant on this node. epoch is 0 for a provisional room.
@@ -79,10 +63,7 @@ type Registry interface {
 	Crashed(r *Room)
 	// Forward opens the room named to, and forwards a participant into it. It calls failed if repeated attempts fail.
 	Forward(from *Room, identity, to string, failed func())
-}
 
-// Peers describes the other nodes.
-type Peers interface {
 	// Isolated reports whether the cluster has other nodes, and none of them is responsive.
 	Isolated() bool
 	// OthersServing reports whether another node accepts clients.
@@ -94,10 +75,7 @@ type Peers interface {
 	// Admit and AgreedNow are the methods of cluster.Cluster.
 	Admit(node string, regions []string) bool
 	AgreedNow() time.Time
-}
 
-// SessionStore shares the state of sessions with the nodes that do not serve the room.
-type SessionStore interface {
 	// Left saves the participant state that is needed to rejoin but does not fit in the token.
 	Left(p *livekit.ParticipantInfo)
 	// ShareChanges sends an excerpt of a session's record to all nodes. SharedChanges returns those of all its owners.
@@ -105,4 +83,5 @@ type SessionStore interface {
 	SharedChanges(room, identity, origin string) []*roompb.Tombstone
 }
 
+// Upstream is the result of Env.Pull.
 type Upstream = media.Upstream

@@ -33,6 +33,7 @@ import (
 // Node is what a Hub uses of its node.
 type Node interface {
 	exchange.Node
+	// DataBudget limits the reliable data that all rooms keep for slow readers.
 	DataBudget() *delivery.Budget
 }
 
