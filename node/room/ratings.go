@@ -7,7 +7,7 @@ import (
 
 	"maille/node/room/clientview"
 	"maille/node/room/liveness"
-	"maille/node/room/media"
+	"maille/node/room/rating"
 	"maille/node/signal"
 	"maille/proto/livekit"
 	roompb "maille/proto/room"
@@ -17,7 +17,7 @@ import (
 type ratings struct {
 	room *Room
 
-	qualities *media.Reports
+	qualities *rating.Reports
 	unheard   map[string]*unheardNode
 }
 
@@ -84,8 +84,8 @@ func (rs *ratings) rateConnections() {
 	rs.receiveQualities(r.env.Self(), own)
 }
 
-func (p *Participant) stats() media.RatingStats {
-	s := media.RatingStats{Disconnected: !p.session.Connected || p.session.State == liveness.Failing}
+func (p *Participant) stats() rating.Stats {
+	s := rating.Stats{Disconnected: !p.session.Connected || p.session.State == liveness.Failing}
 	p.publisher.AddStats(&s)
 	p.subscriber.AddStats(&s)
 	// The loss in receiver reports would include the packets that never reached this node.

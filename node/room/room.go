@@ -17,6 +17,7 @@ import (
 	"maille/node/room/exchange"
 	"maille/node/room/liveness"
 	"maille/node/room/media"
+	"maille/node/room/rating"
 	"maille/node/room/roster"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -111,7 +112,7 @@ func start(node Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room 
 		room: r, ranking: clientview.NewSpeakers(speakersTTL(env.Audio())),
 		speaking: make(map[string]*livekit.SpeakerInfo),
 	}
-	r.ratings = ratings{room: r, qualities: media.NewReports(), unheard: make(map[string]*unheardNode)}
+	r.ratings = ratings{room: r, qualities: rating.NewReports(), unheard: make(map[string]*unheardNode)}
 	r.updates = updates{room: r, resumed: make(map[*Participant]bool)}
 	r.recorders = recorders{room: r, byIdentity: make(map[string]*Recorder)}
 	r.health = health{room: r, links: make(map[string]*roompb.LinkHealth), reports: make(map[string]healthReport)}

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/room/rating"
 	"maille/node/rtc"
 	"maille/proto/livekit"
 	"maille/relay"
@@ -26,17 +27,17 @@ type publication struct {
 	// qualityUpdate is the latest dynacast update for the publisher. repeats is how many more times it will be resent.
 	qualityUpdate  proto.Message
 	repeats        int
-	probing        int            // remaining intervals during which all layers stay enabled
-	lowestOnly     bool           // see overload.Shed.LimitsPublishers
-	resumed        bool           // taken over from another node
-	known          bool           // the client has registered the track; see TellKnown
-	qualitySent    bool           // a dynacast update has been sent; see sendQualityUpdate
-	publishedAt    time.Time      // when it was published
-	firstPacketAt  time.Time      // when the first packet was observed
-	subscribedSent bool           // the publisher was notified of its first subscriber
-	counters       ratingCounters // values at the last quality rating
-	blocked        bool           // muted remotely, so not even agents and recorders receive its audio
-	mutedAt        time.Time      // when the client was last asked to apply a remote mute
+	probing        int             // remaining intervals during which all layers stay enabled
+	lowestOnly     bool            // see overload.Shed.LimitsPublishers
+	resumed        bool            // taken over from another node
+	known          bool            // the client has registered the track; see TellKnown
+	qualitySent    bool            // a dynacast update has been sent; see sendQualityUpdate
+	publishedAt    time.Time       // when it was published
+	firstPacketAt  time.Time       // when the first packet was observed
+	subscribedSent bool            // the publisher was notified of its first subscriber
+	counters       rating.Counters // values at the last quality rating
+	blocked        bool            // muted remotely, so not even agents and recorders receive its audio
+	mutedAt        time.Time       // when the client was last asked to apply a remote mute
 }
 
 // variant is one codec of a publication. Its relay track exists from the start and is available to all nodes. Clients
@@ -252,7 +253,7 @@ func (p *Publisher) Level(packets int) (loudest float32) {
 	return loudest
 }
 
-func (p *Publisher) AddStats(to *RatingStats) {
+func (p *Publisher) AddStats(to *rating.Stats) {
 	for _, pub := range p.published {
 		if pub.info.Muted {
 			continue

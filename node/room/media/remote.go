@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"maille/node/room/roster"
+	"maille/node/room/route"
 	"maille/node/rtc"
 	"maille/proto/livekit"
 	"maille/relay"
@@ -121,7 +122,7 @@ func (t *Tracks) route(r *remote, serving map[string][]string) {
 		}
 		r.current.node = ""
 	}
-	ways := &routeChoice{
+	ways := &route.Ways{
 		Self: t.node.Self(), Region: t.node.Region(), Origin: r.origin, Serving: serving,
 		Linked: t.node.Linked, Avoid: func(node string) bool { return r.avoid[node].until.After(now) },
 	}
@@ -172,8 +173,8 @@ func (t *Tracks) watch(r *remote, source Upstream) {
 // upstream of this node.
 func (t *Tracks) revoke(r *remote) {
 	for node := range r.served {
-		if r.current.node == "" || !mayServe(r.origin, r.current.node, t.sameRegion(node),
-			t.sameRegion(r.current.node)) {
+		if r.current.node == "" ||
+			!route.MayServe(r.origin, r.current.node, t.sameRegion(node), t.sameRegion(r.current.node)) {
 			delete(r.served, node)
 			t.node.Revoke(node, r.track.ID())
 		}

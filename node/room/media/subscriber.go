@@ -11,6 +11,7 @@ import (
 	"maille/node/room/disclosure"
 	"maille/node/room/exchange"
 	"maille/node/room/quirks"
+	"maille/node/room/rating"
 	"maille/node/room/roster"
 	"maille/node/rtc"
 	"maille/proto/livekit"
@@ -302,7 +303,7 @@ func (s *Subscriber) Hears(m *roster.Member) bool {
 }
 
 // AddStats adds the RTT that the client has reported for the subscriptions that carry media.
-func (s *Subscriber) AddStats(to *RatingStats) {
+func (s *Subscriber) AddStats(to *rating.Stats) {
 	for sid, sender := range s.peer.Awake {
 		sub := s.subscriptionOf(sid, sender)
 		if sub == nil {

@@ -2,7 +2,7 @@
 //
 // A Publisher holds the tracks that one participant publishes, a Subscriber holds the tracks that it receives, and
 // Tracks holds the tracks published on other nodes. This node pulls each remote track only once, from the node chosen
-// by route.go, and shares it among its clients and other nodes. Packets flow directly between relay tracks, peer
+// by package route, and shares it among its clients and other nodes. Packets flow directly between relay tracks, peer
 // connections and links, not through this package. Unless documented otherwise, all functions must be called from the
 // room's loop.
 package media
@@ -20,6 +20,7 @@ import (
 	"maille/node/room/exchange"
 	"maille/node/room/quirks"
 	"maille/node/room/roster"
+	"maille/node/room/route"
 	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -276,8 +277,8 @@ func (t *Tracks) Serve(node string, id relay.TrackID, call func(func()) error) (
 			return
 		}
 		r := t.acquire(m, info, id)
-		if r.current.node != "" && mayServe(r.origin, r.current.node, t.sameRegion(node),
-			t.sameRegion(r.current.node)) {
+		if r.current.node != "" &&
+			route.MayServe(r.origin, r.current.node, t.sameRegion(node), t.sameRegion(r.current.node)) {
 			r.served[node] = true
 			out = r.track
 		}

@@ -1,4 +1,4 @@
-package media
+package rating
 
 import (
 	"testing"
@@ -11,17 +11,17 @@ import (
 func TestQuality(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		s    RatingStats
+		s    Stats
 		want livekit.ConnectionQuality
 	}{
-		{"nothing sent yet", RatingStats{}, livekit.ConnectionQuality_EXCELLENT},
-		{"no loss", RatingStats{packets: 1000}, livekit.ConnectionQuality_EXCELLENT},
-		{"a little loss", RatingStats{packets: 970, lost: 30}, livekit.ConnectionQuality_GOOD},
-		{"speech suffers", RatingStats{packets: 900, lost: 100}, livekit.ConnectionQuality_POOR},
-		{"high RTT", RatingStats{packets: 1000, RTT: 400 * time.Millisecond}, livekit.ConnectionQuality_GOOD},
-		{"very high RTT", RatingStats{packets: 1000, RTT: time.Second}, livekit.ConnectionQuality_POOR},
-		{"video held back", RatingStats{packets: 1000, Paused: true}, livekit.ConnectionQuality_GOOD},
-		{"nothing passes", RatingStats{packets: 1000, Disconnected: true}, livekit.ConnectionQuality_LOST},
+		{"nothing sent yet", Stats{}, livekit.ConnectionQuality_EXCELLENT},
+		{"no loss", Stats{packets: 1000}, livekit.ConnectionQuality_EXCELLENT},
+		{"a little loss", Stats{packets: 970, lost: 30}, livekit.ConnectionQuality_GOOD},
+		{"speech suffers", Stats{packets: 900, lost: 100}, livekit.ConnectionQuality_POOR},
+		{"high RTT", Stats{packets: 1000, RTT: 400 * time.Millisecond}, livekit.ConnectionQuality_GOOD},
+		{"very high RTT", Stats{packets: 1000, RTT: time.Second}, livekit.ConnectionQuality_POOR},
+		{"video held back", Stats{packets: 1000, Paused: true}, livekit.ConnectionQuality_GOOD},
+		{"nothing passes", Stats{packets: 1000, Disconnected: true}, livekit.ConnectionQuality_LOST},
 	} {
 		got, score := c.s.Quality()
 		if got != c.want {
@@ -34,7 +34,7 @@ func TestQuality(t *testing.T) {
 }
 
 func TestStatsUseWorstStream(t *testing.T) {
-	var s RatingStats
+	var s Stats
 	s.AddStream(100, 10)
 	s.AddStream(5000, 1)
 	s.AddStream(1, minPackets/2) // too few packets to count
@@ -44,7 +44,7 @@ func TestStatsUseWorstStream(t *testing.T) {
 }
 
 func TestCountersSince(t *testing.T) {
-	var c ratingCounters
+	var c Counters
 	for i, step := range []struct{ packets, lost, wantPackets, wantLost uint64 }{
 		{10, 1, 10, 1},
 		{30, 1, 20, 0},

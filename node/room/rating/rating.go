@@ -1,4 +1,6 @@
-package media
+// Package rating rates the connection quality of clients. Each node rates its own clients from the packet counters of
+// their connections and reports the result to the other nodes.
+package rating
 
 import (
 	"maps"
@@ -8,9 +10,6 @@ import (
 	"maille/proto/livekit"
 	roompb "maille/proto/room"
 )
-
-// This file rates the connection quality of clients. Each node rates its own clients from the packet counters of
-// their connections and reports the result to the other nodes.
 
 const (
 	// minPackets is the minimum number of packets for a stream's loss to be taken into account.
@@ -24,21 +23,21 @@ const (
 	scoreBest, scoreWorst = 4.5, 1.0
 )
 
-type ratingCounters struct{ packets, lost uint64 }
+type Counters struct{ packets, lost uint64 }
 
 // Since returns how much the counters have increased since the last call. If they have decreased, the stream is assumed
 // to have restarted.
-func (c *ratingCounters) Since(packets, lost uint64) (uint64, uint64) {
+func (c *Counters) Since(packets, lost uint64) (uint64, uint64) {
 	old := *c
-	*c = ratingCounters{packets, lost}
+	*c = Counters{packets, lost}
 	if packets < old.packets || lost < old.lost {
-		old = ratingCounters{}
+		old = Counters{}
 	}
 	return packets - old.packets, lost - old.lost
 }
 
-// RatingStats summarizes a client's connection over one interval.
-type RatingStats struct {
+// Stats summarizes a client's connection over one interval.
+type Stats struct {
 	packets, lost uint64        // counters of the stream with the highest loss
 	RTT           time.Duration // highest round-trip time
 	Paused        bool          // video is paused for lack of bandwidth
@@ -46,7 +45,7 @@ type RatingStats struct {
 }
 
 // AddStream adds the counters of a stream. Only the stream with the highest loss is kept.
-func (s *RatingStats) AddStream(packets, lost uint64) {
+func (s *Stats) AddStream(packets, lost uint64) {
 	if packets+lost < minPackets {
 		return
 	}
@@ -56,7 +55,7 @@ func (s *RatingStats) AddStream(packets, lost uint64) {
 }
 
 // Quality returns the connection quality and a mean opinion score from 1 to 5.
-func (s RatingStats) Quality() (livekit.ConnectionQuality, float32) {
+func (s Stats) Quality() (livekit.ConnectionQuality, float32) {
 	if s.Disconnected {
 		return livekit.ConnectionQuality_LOST, scoreWorst
 	}

@@ -1,19 +1,18 @@
-package media
-
-import "slices"
-
-// This file chooses the upstream node from which this node pulls a remote track.
+// Package route chooses the upstream node from which this node pulls a remote track.
 //
 // The upstream is one of three nodes: the track's origin, where it is published; this region's gateway, so that a track
 // crosses between two regions only once; or, while a link is down, a third node that pulls the track from the origin.
 //
 // Routing loops cannot form, even if nodes disagree about links, placement or a publisher's migration. This relies on a
 // node's region never changing: a node relays a track to other regions only if it pulls the track directly from the
-// origin, and otherwise relays it within its own region only if it pulls it from outside (see mayServe). When a node's
+// origin, and otherwise relays it within its own region only if it pulls it from outside (see MayServe). When a node's
 // upstream changes, it cuts off the nodes that it may no longer serve.
+package route
 
-// routeChoice holds the inputs to the routing decision.
-type routeChoice struct {
+import "slices"
+
+// Ways holds the inputs to the routing decision.
+type Ways struct {
 	Self, Region string // this node's name and region
 	Origin       string
 	// Serving lists the nodes by region. The first one that is reachable is the region's gateway.
@@ -22,12 +21,12 @@ type routeChoice struct {
 	Linked, Avoid func(node string) bool
 }
 
-func (w *routeChoice) usable(node string) bool {
+func (w *Ways) usable(node string) bool {
 	return node != w.Self && w.Linked(node) && !w.Avoid(node)
 }
 
 // Upstream returns the node to pull the track from, or "" if none is currently available.
-func (w *routeChoice) Upstream() string {
+func (w *Ways) Upstream() string {
 	direct := w.usable(w.Origin)
 	if w.regionOf(w.Origin) == w.Region && direct {
 		return w.Origin
@@ -41,7 +40,7 @@ func (w *routeChoice) Upstream() string {
 	return w.intermediate()
 }
 
-func (w *routeChoice) gateway() string {
+func (w *Ways) gateway() string {
 	i := slices.IndexFunc(w.Serving[w.Region], func(node string) bool { return node == w.Self || w.usable(node) })
 	if i < 0 {
 		return ""
@@ -52,7 +51,7 @@ func (w *routeChoice) gateway() string {
 // intermediate returns a node to relay through. It prefers the origin's region, where nodes pull the track directly
 // from the origin. Nodes in this node's region are excluded, unless the origin is in the same region, because they pull
 // the track from their gateway, which is this node.
-func (w *routeChoice) intermediate() string {
+func (w *Ways) intermediate() string {
 	origin := w.regionOf(w.Origin)
 	var near, far []string
 	for region, nodes := range w.Serving {
@@ -74,7 +73,7 @@ func (w *routeChoice) intermediate() string {
 	return ""
 }
 
-func (w *routeChoice) regionOf(node string) string {
+func (w *Ways) regionOf(node string) string {
 	for region, nodes := range w.Serving {
 		if slices.Contains(nodes, node) {
 			return region
@@ -83,8 +82,8 @@ func (w *routeChoice) regionOf(node string) string {
 	return ""
 }
 
-// mayServe reports whether a node that pulls a track from via may relay it to a requester. requesterNear and viaNear
+// MayServe reports whether a node that pulls a track from via may relay it to a requester. requesterNear and viaNear
 // indicate whether those nodes are in the same region as this one.
-func mayServe(origin, via string, requesterNear, viaNear bool) bool {
+func MayServe(origin, via string, requesterNear, viaNear bool) bool {
 	return via == origin || (requesterNear && !viaNear)
 }

@@ -1,4 +1,4 @@
-package media
+package route
 
 import (
 	"slices"
@@ -31,7 +31,7 @@ func TestUpstream(t *testing.T) {
 		{name: "alone", self: "l1", region: "lyon", origin: "p1", down: []string{"p1", "p2", "p3", "b1", "l2"}, want: ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			w := &routeChoice{
+			w := &Ways{
 				Self: tc.self, Region: tc.region, Origin: tc.origin, Serving: serving,
 				Linked: func(n string) bool { return !slices.Contains(tc.down, n) },
 				Avoid:  func(n string) bool { return slices.Contains(tc.refused, n) },
@@ -57,8 +57,8 @@ func TestUpstreamsNeverLoop(t *testing.T) {
 		}
 		moved := rapid.SampledFrom(all).Draw(t, "moves to")
 		serves := func(node, to string) bool {
-			return origin[node] == node || via[node] != "" &&
-				mayServe(origin[node], via[node], near(node, to), near(node, via[node]))
+			return origin[node] == node ||
+				via[node] != "" && MayServe(origin[node], via[node], near(node, to), near(node, via[node]))
 		}
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
 			self := rapid.SampledFrom(all).Draw(t, "node")
@@ -73,7 +73,7 @@ func TestUpstreamsNeverLoop(t *testing.T) {
 			for _, n := range all {
 				up[n] = rapid.Bool().Draw(t, "linked")
 			}
-			w := &routeChoice{
+			w := &Ways{
 				Self: self, Region: regions[self], Origin: origin[self], Serving: serving,
 				Linked: func(n string) bool { return up[n] }, Avoid: never,
 			}
