@@ -34,13 +34,13 @@ func (s *Service) Routes() map[string]api.Method {
 		string(api.RemoveParticipant):  api.NewMethod(api.RoomAdmin, r.remove),
 		string(api.MutePublishedTrack): api.NewMethod(api.RoomAdmin, mutePublishedTrack.via(d)),
 		string(api.UpdateParticipant):  api.NewMethod(api.RoomAdmin, updateParticipant.via(d)),
+		string(api.MoveParticipant):    api.NewMethod(api.DestinationRoom, moveParticipant.via(d)),
 		string(api.SendData):           api.NewMethod(api.RoomAdmin, r.sendData),
 
 		// No feature calls these, so they have no api.Route.
 		"RoomService/UpdateRoomMetadata":  api.NewMethod(api.RoomAdmin, r.setMetadata),
 		"RoomService/UpdateSubscriptions": api.NewMethod(api.RoomAdmin, updateSubscriptions.via(d)),
 		"RoomService/PerformRpc":          api.NewMethod(api.RoomAdmin, r.performRPC),
-		"RoomService/MoveParticipant":     api.NewMethod(api.DestinationRoom, moveParticipant.via(d)),
 		"RoomService/ForwardParticipant":  api.NewMethod(api.DestinationRoom, forwardParticipant.via(d)),
 	}
 }
