@@ -19,6 +19,7 @@ import (
 	"maille/node/config"
 	"maille/node/config/migrate"
 	"maille/node/standalone"
+	"maille/node/util/publicip"
 )
 
 // settings is a configuration as the operator wrote it, in either format. It has not been completed or validated.
@@ -211,7 +212,7 @@ func (s settings) complete(ctx context.Context) (config.Config, error) {
 	if err != nil || !s.needsSTUN() {
 		return cfg, err
 	}
-	ip, err := discoverPublicIP(ctx, dialFrom(cfg.Bind), cfg.AdvertiseSTUN)
+	ip, err := publicip.Discover(ctx, publicip.From(cfg.Bind), cfg.AdvertiseSTUN)
 	if err != nil {
 		return cfg, fmt.Errorf("cannot discover this machine's public address by STUN (advertise_stun, or LiveKit's rtc.use_external_ip):\n%w\nallow outgoing UDP to those servers, or specify the address with --advertise", err)
 	}

@@ -1,4 +1,4 @@
-package main
+package publicip
 
 import (
 	"context"
@@ -18,7 +18,7 @@ func TestDiscover(t *testing.T) {
 			silent := server == "silent:3478" || server == "lossy:3478" && !lost
 			lost = lost || server == "lossy:3478"
 			go func() {
-				request := &stun.Message{Raw: make([]byte, stunDatagramSize)}
+				request := &stun.Message{Raw: make([]byte, datagramSize)}
 				if _, err := far.Read(request.Raw); err != nil || request.Decode() != nil || silent {
 					return
 				}
@@ -32,12 +32,12 @@ func TestDiscover(t *testing.T) {
 			}()
 			return near, nil
 		}
-		if ip, err := discoverPublicIP(t.Context(), dial,
-			[]string{"silent:3478", "wrong:3478", "lossy:3478"}); err != nil || ip.String() != "192.0.2.7" {
+		ip, err := Discover(t.Context(), dial, []string{"silent:3478", "wrong:3478", "lossy:3478"})
+		if err != nil || ip.String() != "192.0.2.7" {
 			t.Errorf("got %v, %v", ip, err)
 		}
-		if _, err := discoverPublicIP(t.Context(), dial, []string{"silent:3478", "wrong:3478"}); err == nil ||
-			!strings.Contains(err.Error(), "wrong:3478: the answer") {
+		_, err = Discover(t.Context(), dial, []string{"silent:3478", "wrong:3478"})
+		if err == nil || !strings.Contains(err.Error(), "wrong:3478: the answer") {
 			t.Errorf("got %v", err)
 		}
 	})

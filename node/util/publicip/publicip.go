@@ -1,4 +1,5 @@
-package main
+// Package publicip discovers the public address of a machine behind a NAT with STUN binding requests (RFC 8489).
+package publicip
 
 import (
 	"context"
@@ -11,23 +12,20 @@ import (
 	"github.com/pion/stun/v4"
 )
 
-// This file discovers the public address of a machine behind a NAT with STUN binding requests (RFC 8489).
-
 const (
-	// stunTimeout is the wait for one server's answer. It is twice the initial RTO of RFC 8489 section 6.2.1.
-	stunTimeout = time.Second
-	// stunRounds is how often each server is asked, because a datagram can be lost.
-	stunRounds = 3
-	// stunDatagramSize is the largest answer that is read. An answer must fit the path MTU.
-	stunDatagramSize = 1500
+	// answerTimeout is the wait for one server's answer. It is twice the initial RTO of RFC 8489 section 6.2.1.
+	answerTimeout = time.Second
+	// rounds is how often each server is asked, because a datagram can be lost.
+	rounds = 3
+	// datagramSize is the largest answer that is read. An answer must fit the path MTU.
+	datagramSize = 1500
 )
 
-// stunDialer opens a UDP socket that is connected to a server.
-type stunDialer func(ctx context.Context, server string) (net.Conn, error)
+// Dial opens a UDP socket that is connected to a server.
+type Dial func(ctx context.Context, server string) (net.Conn, error)
 
-// dialFrom returns a stunDialer that sends from the address bind. Without one it uses IPv4, the family that NATs
-// translate.
-func dialFrom(bind string) stunDialer {
+// From returns a Dial that sends from the address bind. Without one it uses IPv4, the family that NATs translate.
+func From(bind string) Dial {
 	network, dialer := "udp4", new(net.Dialer)
 	if ip, err := netip.ParseAddr(bind); err == nil && !ip.IsUnspecified() {
 		network, dialer.LocalAddr = "udp", net.UDPAddrFromAddrPort(netip.AddrPortFrom(ip, 0))
@@ -37,12 +35,12 @@ func dialFrom(bind string) stunDialer {
 	}
 }
 
-// discoverPublicIP returns the address that the first of servers to answer sees. Each server is a host and a port.
-func discoverPublicIP(ctx context.Context, dial stunDialer, servers []string) (netip.Addr, error) {
+// Discover returns the address that the first of servers to answer sees. Each server is a host and a port.
+func Discover(ctx context.Context, dial Dial, servers []string) (netip.Addr, error) {
 	errs := make([]error, len(servers))
-	for range stunRounds {
+	for range rounds {
 		for i, server := range servers {
-			ip, err := askSTUN(ctx, dial, server)
+			ip, err := ask(ctx, dial, server)
 			if err == nil {
 				return ip, nil
 			} else if ctx.Err() != nil {
@@ -54,20 +52,20 @@ func discoverPublicIP(ctx context.Context, dial stunDialer, servers []string) (n
 	return netip.Addr{}, errors.Join(errs...)
 }
 
-func askSTUN(ctx context.Context, dial stunDialer, server string) (netip.Addr, error) {
+func ask(ctx context.Context, dial Dial, server string) (netip.Addr, error) {
 	conn, err := dial(ctx, server)
 	if err != nil {
 		return netip.Addr{}, err
 	}
 	defer conn.Close()
 	request := stun.MustBuild(stun.TransactionID, stun.BindingRequest)
-	if err := conn.SetDeadline(time.Now().Add(stunTimeout)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(answerTimeout)); err != nil {
 		return netip.Addr{}, err
 	}
 	if _, err := conn.Write(request.Raw); err != nil {
 		return netip.Addr{}, err
 	}
-	for buf := make([]byte, stunDatagramSize); ; {
+	for buf := make([]byte, datagramSize); ; {
 		n, err := conn.Read(buf)
 		if err != nil {
 			return netip.Addr{}, err
