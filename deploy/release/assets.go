@@ -52,7 +52,7 @@ var assets = []asset{
 // ownAssets are the directories of embedded files that were made for maille. The load tester's clips are synthetic.
 var ownAssets = []string{
 	"maille/bench/load/client/chromium", "maille/bench/load/clip/data", "maille/bench/load/report", "maille/bench/load/scenarios",
-	"maille/docs", "maille/node/admin/page", "maille/node/meet/page/guide", "maille/node/web/assets/archive",
+	"maille/docs", "maille/node/admin/console", "maille/node/meet/page/guide", "maille/node/web/assets/archive",
 	"maille/node/web/assets/bundles", "maille/node/web/page", "maille/node/web/page/texts",
 	"maille/node/transcribe/document", "maille/node/transcribe/engine", "maille/node/transcribe/engine/python",
 	"maille/node/transcribe/localmodel", "maille/bench/load/page",

@@ -81,7 +81,7 @@ func (s *Service) clusterService() *grpc.ServiceDesc {
 	return &desc
 }
 
-// consoleCalls implements consoleAPI.
+// consoleCalls implements console.Admin.
 type consoleCalls struct{ s *Service }
 
 func (c consoleCalls) Status(ctx context.Context, req *adminpb.StatusRequest) (*adminpb.StatusResponse, error) {

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/grpc/status"
 
+	"maille/node/admin/console"
 	"maille/node/signal"
 	"maille/relay/fault"
 )
@@ -50,8 +51,8 @@ func (s *Service) operatorRoutes() http.Handler {
 	mux.HandleFunc("POST "+ReloadPath, s.reload)
 	mux.Handle("GET /debug/pprof/profile", s.httpCall("Profile", s.profile))
 	mux.Handle("GET /debug/pprof/heap", s.httpCall("Profile", heapProfile))
-	mux.Handle("/", consoleHandler(consoleCalls{s}, s.cfg.MeetingPage))
-	return guardOrigin(func(w http.ResponseWriter, r *http.Request) {
+	mux.Handle("/", console.Handler(consoleCalls{s}, s.cfg.MeetingPage))
+	return console.Guard(func(w http.ResponseWriter, r *http.Request) {
 		r = r.WithContext(context.WithValue(r.Context(), callerKey{}, s.credentials.identify(r)))
 		if r.ProtoMajor == 2 && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
 			s.local.ServeHTTP(w, r)
@@ -70,7 +71,7 @@ func (s *Service) httpCall(method string, serve http.HandlerFunc) http.Handler {
 		})
 		if err != nil {
 			w.Header().Set("X-Go-Pprof", "1") // makes go tool pprof print the message
-			http.Error(w, status.Convert(err).Message(), httpStatus(status.Code(err)))
+			http.Error(w, status.Convert(err).Message(), console.HTTPStatus(status.Code(err)))
 		}
 	})
 }

@@ -6,6 +6,8 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"maille/node/admin/console"
 )
 
 // ReloadPath is the route at which a POST reloads the node's configuration. The response is config.Changes as JSON.
@@ -20,7 +22,7 @@ func (s *Service) reload(w http.ResponseWriter, r *http.Request) {
 		return changes, nil
 	})
 	if err != nil {
-		http.Error(w, status.Convert(err).Message(), httpStatus(status.Code(err)))
+		http.Error(w, status.Convert(err).Message(), console.HTTPStatus(status.Code(err)))
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

@@ -1,4 +1,7 @@
-package admin
+// Package console serves the web page on which operators inspect the cluster and its sessions, and drain nodes. Its
+// data comes from the admin service as JSON, with the same field names as in maille status --json. The page's scripts
+// and style sheets are in node/admin/page.
+package console
 
 import (
 	"bytes"
@@ -21,27 +24,24 @@ import (
 	sessionspb "maille/proto/sessions"
 )
 
-// The console serves the web page on which operators inspect the cluster and its sessions, and drain nodes. Its data
-// comes from the admin service as JSON, with the same field names as in maille status --json.
-
-//go:embed page/console.html
-var consoleHTML string
+//go:embed console.html
+var pageHTML string
 
 const (
-	// consoleTimeout limits one request. The admin service waits 2 s for an unresponsive node.
-	consoleTimeout = 10 * time.Second
-	// maxConsoleRooms limits the length of the room list. Other rooms can be found by searching for their name.
-	maxConsoleRooms = 50
-	// maxConsoleBody limits the body of a state-changing request, in bytes. The body contains only a node name.
-	maxConsoleBody = 4 << 10
-	// consolePolicy is the Content-Security-Policy. It allows no external resources, and forbids framing to prevent
+	// timeout limits one request. The admin service waits 2 s for an unresponsive node.
+	timeout = 10 * time.Second
+	// maxRooms limits the length of the room list. Other rooms can be found by searching for their name.
+	maxRooms = 50
+	// maxBody limits the body of a state-changing request, in bytes. The body contains only a node name.
+	maxBody = 4 << 10
+	// policy is the Content-Security-Policy. It allows no external resources, and forbids framing to prevent
 	// clickjacking.
-	consolePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none'; " +
+	policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none'; " +
 		"form-action 'none'; frame-ancestors 'none'"
 )
 
-// consoleAPI is the part of the admin service that the console uses. It checks the caller's credential.
-type consoleAPI interface {
+// Admin is the part of the admin service that the console uses. It checks the caller's credential.
+type Admin interface {
 	Status(context.Context, *adminpb.StatusRequest) (*adminpb.StatusResponse, error)
 	RoomShow(context.Context, *adminpb.RoomShowRequest) (*adminpb.RoomShowResponse, error)
 	Explain(context.Context, *adminpb.ExplainRequest) (*adminpb.ExplainResponse, error)
@@ -54,18 +54,18 @@ type consoleAPI interface {
 	Usage(context.Context, *adminpb.UsageRequest) (*adminpb.UsageResponse, error)
 }
 
-// consoleHandler serves the page at / and its assets and data under /console/. meeting is the URL of a meeting page for
-// the console to link to; empty means no link.
-func consoleHandler(admin consoleAPI, meeting string) http.Handler {
-	index := consoleHTML
+// Handler serves the page at / and its assets and data under /console/. meeting is the URL of a meeting page for the
+// console to link to; empty means no link.
+func Handler(admin Admin, meeting string) http.Handler {
+	index := pageHTML
 	if meeting != "" {
 		index = strings.Replace(index, "<html ", `<html data-meeting="`+html.EscapeString(meeting)+`" `, 1)
 	}
 	page := assets.NewPage(index, "/console/")
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) {
-		policy := strings.Replace(consolePolicy, "script-src 'self'", "script-src 'self'"+page.ScriptHashes, 1)
-		w.Header().Set("Content-Security-Policy", policy)
+		withHashes := strings.Replace(policy, "script-src 'self'", "script-src 'self'"+page.ScriptHashes, 1)
+		w.Header().Set("Content-Security-Policy", withHashes)
 		page.ServeHTTP(w, r)
 	})
 	mux.Handle("GET /console/{$}", http.RedirectHandler("/", http.StatusFound))
@@ -73,8 +73,8 @@ func consoleHandler(admin consoleAPI, meeting string) http.Handler {
 	mux.Handle("GET /console/{name...}", assets.Unbundled("node/admin/page"))
 	mux.HandleFunc("GET /console/status", func(w http.ResponseWriter, r *http.Request) {
 		callAdmin(w, r, admin.Status, &adminpb.StatusRequest{
-			FindRoom: r.FormValue("find"), MostRooms: maxConsoleRooms, Summary: r.FormValue(
-				"summary") != "", LinksOf: r.FormValue("links_of"),
+			FindRoom: r.FormValue("find"), MostRooms: maxRooms,
+			Summary: r.FormValue("summary") != "", LinksOf: r.FormValue("links_of"),
 		})
 	})
 	mux.HandleFunc("GET /console/room", func(w http.ResponseWriter, r *http.Request) {
@@ -91,49 +91,49 @@ func consoleHandler(admin consoleAPI, meeting string) http.Handler {
 	mux.Handle("GET /console/usage", historyQuery(admin.Usage))
 	mux.Handle("POST /console/drain", requireHeader(func(w http.ResponseWriter, r *http.Request) {
 		req := new(adminpb.DrainRequest)
-		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxConsoleBody))
+		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 		if err == nil {
 			err = protojson.Unmarshal(body, req)
 		}
 		if err != nil || req.Node == "" {
-			refuseRequest(w, http.StatusBadRequest, `the body must have the form {"node": "paris-1"}`)
+			refuse(w, http.StatusBadRequest, `the body must have the form {"node": "paris-1"}`)
 			return
 		}
 		callAdmin(w, r, admin.Drain, req)
 	}))
-	return guardOrigin(mux.ServeHTTP)
+	return Guard(mux.ServeHTTP)
 }
 
 // callAdmin calls the admin service and writes its response, or {"error": ...}.
 func callAdmin[Q, A proto.Message](w http.ResponseWriter, r *http.Request, call func(context.Context, Q) (A, error), req Q) {
-	ctx, cancel := context.WithTimeout(r.Context(), consoleTimeout)
+	ctx, cancel := context.WithTimeout(r.Context(), timeout)
 	defer cancel()
 	res, err := call(ctx, req)
 	if err != nil {
-		refuseRequest(w, httpStatus(status.Code(err)), status.Convert(err).Message())
+		refuse(w, HTTPStatus(status.Code(err)), status.Convert(err).Message())
 		return
 	}
 	b, err := protojson.MarshalOptions{UseProtoNames: true}.Marshal(res)
 	if err != nil {
-		refuseRequest(w, http.StatusInternalServerError, err.Error())
+		refuse(w, http.StatusInternalServerError, err.Error())
 		return
 	}
-	writeAnswer(w, http.StatusOK, b)
+	write(w, http.StatusOK, b)
 }
 
-func refuseRequest(w http.ResponseWriter, code int, text string) {
+func refuse(w http.ResponseWriter, code int, text string) {
 	b, _ := json.Marshal(map[string]string{"error": text})
-	writeAnswer(w, code, b)
+	write(w, code, b)
 }
 
-func writeAnswer(w http.ResponseWriter, code int, b []byte) {
+func write(w http.ResponseWriter, code int, b []byte) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(code)
 	_, _ = io.Copy(w, bytes.NewReader(b))
 }
 
-// httpStatus returns the HTTP status for an error of the admin service.
-func httpStatus(c codes.Code) int {
+// HTTPStatus returns the HTTP status for an error of the admin service.
+func HTTPStatus(c codes.Code) int {
 	switch c {
 	case codes.PermissionDenied, codes.Unauthenticated:
 		return http.StatusForbidden

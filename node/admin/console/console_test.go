@@ -1,4 +1,4 @@
-package admin
+package console
 
 import (
 	"context"
@@ -52,7 +52,7 @@ func (*fakeAdmin) ListSessions(_ context.Context, req *sessionspb.ListRequest) (
 	return &sessionspb.ListResponse{Sessions: []*sessionspb.Session{{StartMs: req.SinceMs}}}, nil
 }
 
-func askConsole(h http.Handler, method, target, body string, headers ...string) (code int, text string) {
+func ask(h http.Handler, method, target, body string, headers ...string) (code int, text string) {
 	r := httptest.NewRequest(method, target, strings.NewReader(body))
 	for i := 0; i+1 < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
@@ -63,7 +63,7 @@ func askConsole(h http.Handler, method, target, body string, headers ...string) 
 }
 
 func TestData(t *testing.T) {
-	h := consoleHandler(&fakeAdmin{}, "")
+	h := Handler(&fakeAdmin{}, "")
 	for _, tt := range []struct {
 		path string
 		code int
@@ -80,11 +80,11 @@ func TestData(t *testing.T) {
 		{"/console/explain?room=standup&region=lyon", 200, `"node": "standup lyon"`},
 		{`/console/sessions?q={"since_ms":7}`, 200, `"start_ms": "7"`},
 		{`/console/networks?q={"since_ms":"soon"}`, 400, "invalid query"},
-		{"/console/session?q=" + strings.Repeat("x", maxConsoleQuery), 414, "too long"},
+		{"/console/session?q=" + strings.Repeat("x", maxQuery), 414, "too long"},
 		{"/console/drain", 404, ""},
 	} {
-		if code, text := askConsole(h, http.MethodGet, "http://127.0.0.1:6789"+tt.path, ""); code != tt.code ||
-			!strings.Contains(text, tt.want) {
+		code, text := ask(h, http.MethodGet, "http://127.0.0.1:6789"+tt.path, "")
+		if code != tt.code || !strings.Contains(text, tt.want) {
 			t.Errorf("%s: %d %s", tt.path, code, text)
 		}
 	}
@@ -93,7 +93,7 @@ func TestData(t *testing.T) {
 // A page from another site can neither read nor change anything, even if its domain resolves to this machine.
 func TestOtherPagesAreRefused(t *testing.T) {
 	admin := &fakeAdmin{}
-	h := consoleHandler(admin, "")
+	h := Handler(admin, "")
 	for host, want := range map[string]int{
 		"127.0.0.1:6789": 200, "localhost:6789": 200, "LOCALHOST": 200, "[::1]:6789": 200, "[::1]": 200, "192.0.2.7": 200,
 		"evil.example:6789": 421, "localhost.evil.example": 421, "127.0.0.1.evil.example:6789": 421, "": 421,
@@ -106,8 +106,8 @@ func TestOtherPagesAreRefused(t *testing.T) {
 			t.Errorf("host %q: %d, want %d", host, w.Code, want)
 		}
 		w = httptest.NewRecorder()
-		r.Header.Set(consoleHeader, "1")
-		if guardOrigin(func(http.ResponseWriter, *http.Request) {}).ServeHTTP(w, r); w.Code != want {
+		r.Header.Set(Header, "1")
+		if Guard(func(http.ResponseWriter, *http.Request) {}).ServeHTTP(w, r); w.Code != want {
 			t.Errorf("guarded, host %q: %d, want %d", host, w.Code, want)
 		}
 	}
@@ -120,22 +120,18 @@ func TestOtherPagesAreRefused(t *testing.T) {
 	}{
 		{"a form", body, []string{"Origin", "http://evil.example"}, 403},
 		{"a form without origin", body, nil, 403},
-		{
-			"another origin that has the header", body,
-			[]string{"Origin", "http://127.0.0.1:7880", consoleHeader, "1"},
-			403,
-		},
-		{"another site that has the header", body, []string{"Sec-Fetch-Site", "cross-site", consoleHeader, "1"}, 403},
-		{"nothing to drain", `{}`, []string{consoleHeader, "1"}, 400},
-		{"too much", strings.Repeat(" ", maxConsoleBody) + body, []string{consoleHeader, "1"}, 400},
+		{"another origin that has the header", body, []string{"Origin", "http://127.0.0.1:7880", Header, "1"}, 403},
+		{"another site that has the header", body, []string{"Sec-Fetch-Site", "cross-site", Header, "1"}, 403},
+		{"nothing to drain", `{}`, []string{Header, "1"}, 400},
+		{"too much", strings.Repeat(" ", maxBody) + body, []string{Header, "1"}, 400},
 	} {
-		if code, text := askConsole(h, http.MethodPost, drain, tt.body, tt.headers...); code != tt.want ||
-			len(admin.drained) != 0 {
+		code, text := ask(h, http.MethodPost, drain, tt.body, tt.headers...)
+		if code != tt.want || len(admin.drained) != 0 {
 			t.Errorf("%s: %d %s, drained %v", tt.name, code, text, admin.drained)
 		}
 	}
-	code, _ := askConsole(h, http.MethodPost, drain, body, "Origin", "http://127.0.0.1:6789", "Sec-Fetch-Site",
-		"same-origin", consoleHeader, "1")
+	code, _ := ask(h, http.MethodPost, drain, body,
+		"Origin", "http://127.0.0.1:6789", "Sec-Fetch-Site", "same-origin", Header, "1")
 	if code != 200 || len(admin.drained) != 1 {
 		t.Errorf("the console itself: %d, drained %v", code, admin.drained)
 	}
@@ -145,7 +141,10 @@ func TestOtherPagesAreRefused(t *testing.T) {
 // internet access.
 func TestPageAvoidsHTMLInjectionAndExternalResources(t *testing.T) {
 	bad := regexp.MustCompile(`innerHTML|outerHTML|insertAdjacentHTML|document\.write|eval\(|https?://[^w]|style=|\son\w+=`)
-	err := filepath.WalkDir("page", func(path string, d fs.DirEntry, err error) error {
+	if found := bad.FindString(pageHTML); found != "" {
+		t.Errorf("console.html has %s", found)
+	}
+	err := filepath.WalkDir("../page", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
@@ -162,8 +161,9 @@ func TestPageAvoidsHTMLInjectionAndExternalResources(t *testing.T) {
 
 // The meeting page of maille dev links to the console from another port.
 func TestLinkFromAnotherPage(t *testing.T) {
-	if code, text := askConsole(consoleHandler(&fakeAdmin{}, ""), http.MethodGet, "http://127.0.0.1:6789/", "",
-		"Sec-Fetch-Site", "same-site", "Sec-Fetch-Mode", "navigate"); code != 200 {
+	code, text := ask(Handler(&fakeAdmin{}, ""), http.MethodGet, "http://127.0.0.1:6789/", "",
+		"Sec-Fetch-Site", "same-site", "Sec-Fetch-Mode", "navigate")
+	if code != 200 {
 		t.Errorf("%d %s", code, text)
 	}
 }

@@ -1,4 +1,4 @@
-package admin
+package console
 
 import (
 	"net"
@@ -11,16 +11,16 @@ import (
 // that port (CSRF). The owner of a domain can also point it at 127.0.0.1, so that the browser treats the console
 // as part of that site (DNS rebinding).
 
-// consoleHeader is required on state-changing requests. Another site can set it only if the console allows that in a
-// CORS preflight response, which it never does.
-const consoleHeader = "Maille-Console"
+// Header is required on state-changing requests. Another site can set it only if the console allows that in a CORS
+// preflight response, which it never does.
+const Header = "Maille-Console"
 
-// guardOrigin sets the security headers and rejects requests that another site can have sent. After DNS rebinding that
-// site can set any header but Host.
-func guardOrigin(next http.HandlerFunc) http.Handler {
+// Guard sets the security headers and rejects requests that another site can have sent. After DNS rebinding that site
+// can set any header but Host.
+func Guard(next http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
-		h.Set("Content-Security-Policy", consolePolicy)
+		h.Set("Content-Security-Policy", policy)
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer") // the URL may contain a room name
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
@@ -31,10 +31,10 @@ func guardOrigin(next http.HandlerFunc) http.Handler {
 		}
 		switch {
 		case !isIPOrLocalhost(host):
-			refuseRequest(w, http.StatusMisdirectedRequest, "the admin port answers only at localhost or an IP "+
-				"address; from another machine, use:  ssh -L 6789:127.0.0.1:6789 root@HOST")
+			refuse(w, http.StatusMisdirectedRequest, "the admin port answers only at localhost or an IP address; "+
+				"from another machine, use:  ssh -L 6789:127.0.0.1:6789 root@HOST")
 		case fromOtherOrigin(r):
-			refuseRequest(w, http.StatusForbidden,
+			refuse(w, http.StatusForbidden,
 				"the admin port does not answer other web pages; enter this URL in the address bar")
 		default:
 			next(w, r)
@@ -60,11 +60,11 @@ func fromOtherOrigin(r *http.Request) bool {
 	return r.Method != http.MethodGet || r.Header.Get("Sec-Fetch-Mode") != "navigate" || r.URL.Path != "/" && r.URL.Path != "/console/"
 }
 
-// requireHeader rejects requests without consoleHeader, such as forms in browsers that do not name their origin.
+// requireHeader rejects requests without Header, such as forms in browsers that do not name their origin.
 func requireHeader(next http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get(consoleHeader) == "" {
-			refuseRequest(w, http.StatusForbidden,
+		if r.Header.Get(Header) == "" {
+			refuse(w, http.StatusForbidden,
 				"only the console may send this request; from the command line, use:  maille node drain")
 			return
 		}

@@ -1,4 +1,4 @@
-package admin
+package console
 
 import (
 	"context"
@@ -8,18 +8,18 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// maxConsoleQuery limits a history query, in bytes. It contains a few names and a page token.
-const maxConsoleQuery = 16 << 10
+// maxQuery limits a history query, in bytes. It contains a few names and a page token.
+const maxQuery = 16 << 10
 
 // historyQuery serves a query about sessions, users or usage. The parameter q contains the request as JSON.
 func historyQuery[Q, A proto.Message](call func(context.Context, Q) (A, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var req Q
 		req = req.ProtoReflect().Type().New().Interface().(Q)
-		if len(r.URL.RawQuery) > maxConsoleQuery {
-			refuseRequest(w, http.StatusRequestURITooLong, "the query is too long")
+		if len(r.URL.RawQuery) > maxQuery {
+			refuse(w, http.StatusRequestURITooLong, "the query is too long")
 		} else if err := protojson.Unmarshal([]byte(r.FormValue("q")), req); err != nil {
-			refuseRequest(w, http.StatusBadRequest, "invalid query: "+err.Error())
+			refuse(w, http.StatusBadRequest, "invalid query: "+err.Error())
 		} else {
 			callAdmin(w, r, call, req)
 		}
