@@ -93,7 +93,7 @@ export default [
     },
   },
   {
-    files: ["node/{admin,meet,web}/page/**/*.js", "bench/load/page/*.js"],
+    files: ["node/{admin,meet,web}/page/**/*.js", "bench/load/probe/page/*.js"],
     ignores: ["node/web/page/client/watchdog.js"],
     plugins: { maille: { rules: { "type-checked": typeChecked } } },
     rules: { "maille/type-checked": "error" },

@@ -6,11 +6,12 @@ import (
 	"time"
 
 	"maille/bench/load/result"
+	"maille/bench/load/usage"
 )
 
 // baseline is a snapshot of the resource usage and send counters, taken when the ramp ends.
 type baseline struct {
-	machine    MachineUsage
+	machine    usage.Machine
 	generator  time.Duration
 	overflowed int
 	overload   overload
@@ -19,10 +20,10 @@ type baseline struct {
 }
 
 func (r *run) baseline() (b baseline, err error) {
-	if b.machine, err = ReadMachineUsage(); err != nil {
+	if b.machine, err = usage.ReadMachine(); err != nil {
 		return b, err
 	}
-	if b.generator, err = ProcessUsage(os.Getpid()); err != nil {
+	if b.generator, err = usage.Process(os.Getpid()); err != nil {
 		return b, err
 	}
 	b.overflowed = r.collector.overflows()

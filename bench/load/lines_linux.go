@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"maille/bench/load/access"
+	"maille/bench/load/probe"
 	"maille/bench/load/result"
 	"maille/bench/load/script"
 )
@@ -67,9 +68,9 @@ func (r *run) lacksFeedback() bool {
 const probeLead = 4 * time.Second
 
 // startProbes starts a browser for each probe, before the script starts. They stop when ctx is done.
-func (r *run) startProbes(ctx context.Context) (browsers []*probeBrowser, err error) {
+func (r *run) startProbes(ctx context.Context) (browsers []*probe.Browser, err error) {
 	for range r.plan.Probes {
-		b, err := startProbeBrowser(ctx)
+		b, err := probe.Start(ctx)
 		if err != nil {
 			return browsers, err
 		}
@@ -79,7 +80,7 @@ func (r *run) startProbes(ctx context.Context) (browsers []*probeBrowser, err er
 }
 
 // runProbes returns what the probes have seen in a room.
-func (r *run) runProbes(ctx context.Context, browsers []*probeBrowser, room *room) []result.Probe {
+func (r *run) runProbes(ctx context.Context, browsers []*probe.Browser, room *room) []result.Probe {
 	reports := make([]result.Probe, len(browsers))
 	var wg sync.WaitGroup
 	for i, b := range browsers {
@@ -99,7 +100,7 @@ func (r *run) runProbes(ctx context.Context, browsers []*probeBrowser, room *roo
 }
 
 // runProbe uses a gateway even without a line, because the page cannot take a server's path or query.
-func (r *run) runProbe(b *probeBrowser, room *room, name string, line access.Line) (out result.Probe, _ error) {
+func (r *run) runProbe(b *probe.Browser, room *room, name string, line access.Line) (out result.Probe, _ error) {
 	plan, server := &r.plan, r.plan.Groups[0].URL
 	gateway, err := r.openGateway(line, server, plan.Seed)
 	if err != nil {
@@ -107,7 +108,7 @@ func (r *run) runProbe(b *probeBrowser, room *room, name string, line access.Lin
 	}
 	defer gateway.Close()
 	defer b.Close()
-	o := probeOrder{From: room.start.Add(plan.Ramp), Until: room.start.Add(plan.Ramp + plan.Duration)}
+	o := probe.Order{From: room.start.Add(plan.Ramp), Until: room.start.Add(plan.Ramp + plan.Duration)}
 	if o.URL, err = gateway.Through(server); err != nil {
 		return out, err
 	}

@@ -37,7 +37,7 @@ func entryPoints() (map[string]entryPoint, error) {
 		"service.css":  {path: "node/meet/page/main.css"},
 		"console.js":   {path: "node/admin/page/main.js"},
 		"console.css":  {path: "node/admin/page/main.css"},
-		"probe.js":     {path: "bench/load/page/probe.js"},
+		"probe.js":     {path: "bench/load/probe/page/probe.js"},
 		"floating.css": {path: "node/web/page/floating.css"},
 		"icon.svg":     {path: "node/web/page/icon.svg"},
 		"cipher.js":    {path: "node/web/page/client/encryption/worker.js"},

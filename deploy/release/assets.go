@@ -55,7 +55,7 @@ var ownAssets = []string{
 	"maille/docs", "maille/node/admin/console", "maille/node/meet/page/guide", "maille/node/web/assets/archive",
 	"maille/node/web/assets/bundles", "maille/node/web/page", "maille/node/web/page/texts",
 	"maille/node/transcribe/document", "maille/node/transcribe/engine", "maille/node/transcribe/engine/python",
-	"maille/node/transcribe/localmodel", "maille/bench/load/page",
+	"maille/node/transcribe/localmodel", "maille/bench/load/probe/page",
 	"maille/" + effects.Dir, // installEffects describes what it adds
 }
 

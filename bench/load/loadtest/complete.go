@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"maille/bench/load"
 	"maille/bench/load/result"
+	"maille/bench/load/usage"
 )
 
 // maxLate is the fraction of inter-region packets that the WAN emulation may deliver more than 2 ms late.
@@ -19,13 +19,13 @@ const maxLate = 0.01
 const busyThreshold = .25
 
 // warnIfBusy prints a warning, before the participants join, if other processes are likely to disturb the run.
-func (r *run) warnIfBusy(since load.MachineUsage) {
-	now, err := load.ReadMachineUsage()
+func (r *run) warnIfBusy(since usage.Machine) {
+	now, err := usage.ReadMachine()
 	if err != nil {
 		return // unlikely, because an earlier read succeeded
 	}
 	used := now.Since(since)
-	if busy := 1 - used.Idle.Seconds()/max(used.All.Seconds(), load.ClockTick.Seconds()); busy > busyThreshold {
+	if busy := 1 - used.Idle.Seconds()/max(used.All.Seconds(), usage.Tick.Seconds()); busy > busyThreshold {
 		r.logf("machine  other processes are using %.1f of %d cores; stop them, or the results will be unreliable", busy*float64(runtime.NumCPU()), runtime.NumCPU())
 	}
 }

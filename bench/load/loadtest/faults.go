@@ -9,9 +9,9 @@ import (
 	"syscall"
 	"time"
 
-	"maille/bench/load"
 	"maille/bench/load/netpath"
 	"maille/bench/load/result"
+	"maille/bench/load/usage"
 	"maille/bench/load/wan"
 )
 
@@ -202,7 +202,7 @@ func (m *mesh) sample(ctx context.Context, start, end time.Time) {
 		if !last.IsZero() {
 			m.cores = used.Seconds() / now.Sub(last).Seconds()
 		}
-		if own, err := load.ProcessUsage(os.Getpid()); err == nil {
+		if own, err := usage.Process(os.Getpid()); err == nil {
 			if m.ownAfter = own; !due.After(start) {
 				m.ownBefore = own
 			}

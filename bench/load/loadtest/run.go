@@ -16,6 +16,7 @@ import (
 	"maille/bench/load"
 	"maille/bench/load/report"
 	"maille/bench/load/result"
+	"maille/bench/load/usage"
 	"maille/bench/load/wan"
 )
 
@@ -139,7 +140,7 @@ func (r *run) open(ctx context.Context, dir string) (err error) {
 		return err
 	}
 	r.net.Apply(profile)
-	idle, err := load.ReadMachineUsage()
+	idle, err := usage.ReadMachine()
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,6 @@
-package load
+// Package probe joins a load test with a real Chromium, which only watches and listens. It runs the built-in page's
+// client without its interface (page/probe.js), and posts the browser's own statistics to a server on loopback.
+package probe
 
 import (
 	"cmp"
@@ -21,23 +23,20 @@ import (
 	"maille/node/web/assets"
 )
 
-// A probe joins a load test with a real Chromium, which only watches and listens. It runs the built-in page's
-// client without its interface (page/probe.js), and posts the browser's own statistics to a server on loopback.
-
 //go:embed page/index.html
-var probePage string
+var pageHTML string
 
 const (
-	// probeStartTimeout allows for a busy machine.
-	probeStartTimeout = 45 * time.Second
-	// probeReportTimeout is how long after the measurement the page may report, and probeStopTimeout how long Chromium
-	// may take to exit.
-	probeReportTimeout, probeStopTimeout = 5 * time.Second, 5 * time.Second
-	maxProbeReportSize                   = 64 << 10
+	// startTimeout allows for a busy machine.
+	startTimeout = 45 * time.Second
+	// reportTimeout is how long after the measurement the page may report, and stopTimeout how long Chromium may take
+	// to exit.
+	reportTimeout, stopTimeout = 5 * time.Second, 5 * time.Second
+	maxReportSize              = 64 << 10
 )
 
-// probeOrder tells the page what to do.
-type probeOrder struct {
+// Order tells the page what to do.
+type Order struct {
 	URL   string `json:"url"` // of the server, with the scheme ws or wss
 	Token string `json:"token"`
 	// Tiles are the sizes in which it displays the videos of Identities, in that order.
@@ -48,15 +47,15 @@ type probeOrder struct {
 	Until time.Time `json:"until"`
 }
 
-// probeBrowser is a Chromium whose page waits for one probeOrder.
-type probeBrowser struct {
-	orders  chan probeOrder
+// Browser is a Chromium whose page waits for one Order.
+type Browser struct {
+	orders  chan Order
 	reports chan result.Probe
 	stop    context.CancelFunc
 	exited  chan struct{}
 }
 
-func findChromium() (string, error) {
+func find() (string, error) {
 	names := []string{"chromium", "chromium-browser", "google-chrome"}
 	if chosen := os.Getenv("CHROME_PATH"); chosen != "" {
 		names = []string{chosen}
@@ -69,7 +68,7 @@ func findChromium() (string, error) {
 	return "", errors.New("probes need Chromium: install it, name it in CHROME_PATH, or run with --no-probes")
 }
 
-func chromiumArguments(profile, url string) []string {
+func arguments(profile, url string) []string {
 	args := []string{
 		"--headless", "--user-data-dir=" + profile, "--no-first-run", "--disable-gpu", "--disable-dev-shm-usage",
 		"--disable-background-networking", "--disable-component-update", "--disable-extensions", "--no-proxy-server",
@@ -84,21 +83,18 @@ func chromiumArguments(profile, url string) []string {
 	return append(args, url)
 }
 
-// startProbeBrowser returns when the page has loaded. The caller must close the browser.
-func startProbeBrowser(ctx context.Context) (*probeBrowser, error) {
+// Start returns when the page has loaded. The caller must close the browser.
+func Start(ctx context.Context) (*Browser, error) {
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
-	b := &probeBrowser{
-		orders: make(chan probeOrder, 1), reports: make(chan result.Probe, 1),
-		exited: make(chan struct{}),
-	}
+	b := &Browser{orders: make(chan Order, 1), reports: make(chan result.Probe, 1), exited: make(chan struct{})}
 	ctx, b.stop = context.WithCancel(ctx)
 	// The secret keeps the order's token from web pages that are open on this machine.
 	loaded, secret := make(chan struct{}), "/"+rand.Text()
 	server := &http.Server{
-		Handler: b.routes(secret, sync.OnceFunc(func() { close(loaded) })), ReadHeaderTimeout: probeStartTimeout,
+		Handler: b.routes(secret, sync.OnceFunc(func() { close(loaded) })), ReadHeaderTimeout: startTimeout,
 	}
 	go func() { _ = server.Serve(listener) }() // until Chromium exits
 	go func() {
@@ -110,14 +106,14 @@ func startProbeBrowser(ctx context.Context) (*probeBrowser, error) {
 	case <-loaded:
 		return b, nil
 	case <-b.exited:
-	case <-time.After(probeStartTimeout):
+	case <-time.After(startTimeout):
 	}
 	b.Close()
 	return nil, cmp.Or(err, errors.New("the probe's Chromium has not loaded its page"))
 }
 
 func runChromium(ctx context.Context, url string) error {
-	binary, err := findChromium()
+	binary, err := find()
 	if err != nil {
 		return err
 	}
@@ -132,19 +128,19 @@ func runChromium(ctx context.Context, url string) error {
 	}
 	defer commands.Close()
 	defer lifeline.Close()
-	cmd := exec.CommandContext(ctx, binary, chromiumArguments(profile, url)...)
+	cmd := exec.CommandContext(ctx, binary, arguments(profile, url)...)
 	cmd.Stderr, cmd.ExtraFiles = os.Stderr, []*os.File{commands, os.Stderr}
-	cmd.Cancel, cmd.WaitDelay = lifeline.Close, probeStopTimeout
+	cmd.Cancel, cmd.WaitDelay = lifeline.Close, stopTimeout
 	if err := cmd.Run(); err != nil && ctx.Err() == nil {
 		return fmt.Errorf("%s has failed, see the load agent's log: %w", binary, err)
 	}
 	return nil
 }
 
-func (b *probeBrowser) routes(secret string, loaded func()) http.Handler {
+func (b *Browser) routes(secret string, loaded func()) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /bundles/{name}", assets.Handler(nil))
-	mux.Handle("GET "+secret+"/page/", assets.NewPage(probePage, "/"))
+	mux.Handle("GET "+secret+"/page/", assets.NewPage(pageHTML, "/"))
 	mux.HandleFunc("GET "+secret+"/order", func(w http.ResponseWriter, r *http.Request) {
 		loaded()
 		select {
@@ -155,7 +151,7 @@ func (b *probeBrowser) routes(secret string, loaded func()) http.Handler {
 	})
 	mux.HandleFunc("POST "+secret+"/report", func(_ http.ResponseWriter, r *http.Request) {
 		var report result.Probe
-		if err := json.NewDecoder(io.LimitReader(r.Body, maxProbeReportSize)).Decode(&report); err != nil {
+		if err := json.NewDecoder(io.LimitReader(r.Body, maxReportSize)).Decode(&report); err != nil {
 			report.Error = err.Error()
 		}
 		select {
@@ -167,20 +163,20 @@ func (b *probeBrowser) routes(secret string, loaded func()) http.Handler {
 }
 
 // Watch joins a meeting, and returns what the browser has measured.
-func (b *probeBrowser) Watch(o probeOrder) result.Probe {
+func (b *Browser) Watch(o Order) result.Probe {
 	b.orders <- o
 	select {
 	case report := <-b.reports:
 		return report
 	case <-b.exited:
 		return result.Probe{Error: "Chromium has exited"}
-	case <-time.After(time.Until(o.Until) + probeReportTimeout):
+	case <-time.After(time.Until(o.Until) + reportTimeout):
 		return result.Probe{Error: "the page has not reported"}
 	}
 }
 
 // Close stops Chromium, and waits for it.
-func (b *probeBrowser) Close() {
+func (b *Browser) Close() {
 	b.stop()
 	<-b.exited
 }

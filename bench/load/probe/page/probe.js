@@ -1,7 +1,7 @@
 // @ts-check
 // Joins the meeting of a probe.Order with the built-in page's client, and posts a result.Probe.
-import { TrackType } from "../../../node/web/page/client/messages.js";
-import { Session } from "../../../node/web/page/client/session.js";
+import { TrackType } from "../../../../node/web/page/client/messages.js";
+import { Session } from "../../../../node/web/page/client/session.js";
 import { Meter } from "./meter.js";
 
 /** In ms. The first frame is looked for more often. */

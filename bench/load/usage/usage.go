@@ -1,4 +1,5 @@
-package load
+// Package usage reads the resource usage of processes and of the machine from /proc.
+package usage
 
 import (
 	"bytes"
@@ -9,22 +10,19 @@ import (
 	"time"
 )
 
-// This file reads the resource usage of processes and of the machine from /proc.
+// Tick is the unit of CPU times in /proc on every Linux platform that Go supports.
+const Tick = time.Second / 100
 
-// ClockTick is the unit of CPU times in /proc on every Linux platform that Go supports.
-const ClockTick = time.Second / 100
-
-// MachineUsage is the cumulative CPU time of all cores. Stolen is the time taken by other virtual machines on the same
-// host.
-type MachineUsage struct{ All, Idle, Stolen time.Duration }
+// Machine is the cumulative CPU time of all cores. Stolen is the time taken by other virtual machines on the same host.
+type Machine struct{ All, Idle, Stolen time.Duration }
 
 // Since returns the CPU time that has accumulated since an earlier reading.
-func (m MachineUsage) Since(o MachineUsage) MachineUsage {
-	return MachineUsage{m.All - o.All, m.Idle - o.Idle, m.Stolen - o.Stolen}
+func (m Machine) Since(o Machine) Machine {
+	return Machine{m.All - o.All, m.Idle - o.Idle, m.Stolen - o.Stolen}
 }
 
-// ReadMachineUsage returns the machine's cumulative CPU time.
-func ReadMachineUsage() (m MachineUsage, err error) {
+// ReadMachine returns the machine's cumulative CPU time.
+func ReadMachine() (m Machine, err error) {
 	b, err := os.ReadFile("/proc/stat")
 	if err != nil {
 		return m, err
@@ -33,8 +31,8 @@ func ReadMachineUsage() (m MachineUsage, err error) {
 	return m, err
 }
 
-// ProcessUsage returns the CPU time that a process has used.
-func ProcessUsage(pid int) (time.Duration, error) {
+// Process returns the CPU time that a process has used.
+func Process(pid int) (time.Duration, error) {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return 0, err
@@ -54,7 +52,7 @@ func parseProcess(b []byte) (time.Duration, error) {
 		return 0, err
 	}
 	system, err := strconv.Atoi(string(fields[12]))
-	return time.Duration(user+system) * ClockTick, err
+	return time.Duration(user+system) * Tick, err
 }
 
 // parseMachine reads the first line of /proc/stat (proc_stat(5)): user, nice, system, idle,
@@ -70,7 +68,7 @@ func parseMachine(b []byte) (all, idle, stolen time.Duration, err error) {
 		if err != nil {
 			return 0, 0, 0, err
 		}
-		t := time.Duration(n) * ClockTick
+		t := time.Duration(n) * Tick
 		all += t
 		switch i {
 		case 3, 4:
