@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"maille/bench/speech/score"
 )
 
 // rightAnswersTarget is in percent.
@@ -55,13 +57,13 @@ func reportAnswers(_ options, meetings []*meeting) (err error) {
 			err = errors.Join(err, reportNoise(m))
 			continue
 		}
-		said := normalWords(m.Language, m.Recordings[0].Text)
+		said := score.Words(m.Language, m.Recordings[0].Text)
 		fmt.Printf("\n== One-word answers\nsaid:       %s\n", strings.Join(said, " "))
 		for _, text := range [][2]string{{"subtitles", m.subtitles()}, {"transcript", m.transcript()}} {
-			written := normalWords(m.Language, text[1])
-			right := len(matchWords(said, written))
+			written := score.Words(m.Language, text[1])
+			right := len(score.Matches(said, written))
 			fmt.Printf("%-11s %s\n  %d of %d right, %d word errors\n", text[0]+":", text[1], right, len(said),
-				editDistance(said, written))
+				score.Distance(said, written))
 			if percent(right, len(said)) < rightAnswersTarget {
 				err = errors.Join(err, fmt.Errorf("%s: the target is %d%% right answers", text[0], rightAnswersTarget))
 			}

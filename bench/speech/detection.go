@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"maille/bench/speech/score"
 	"maille/node/sip/dsp"
 	"maille/node/transcribe/segment"
 )
@@ -110,7 +111,7 @@ func (t *tally) meetings(dir, filter string) error {
 		}
 		for i, sent := range sentFrames(packets) {
 			at := float64(i) * dsp.FrameTime.Seconds()
-			if slices.ContainsFunc(spans, func(s speakerTurn) bool { return s.Start <= at && at < s.End }) {
+			if slices.ContainsFunc(spans, func(s score.Turn) bool { return s.Start <= at && at < s.End }) {
 				t.add(sent)
 			}
 		}

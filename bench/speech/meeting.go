@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"maille/bench/speech/score"
 	"maille/node/transcribe/asr"
 	"maille/node/transcribe/transcript"
 )
@@ -29,9 +30,9 @@ var audioExtensions = []string{".wav", ".flac", ".mp3"}
 // recording is a file, and its place in a meeting's audio.
 type recording struct {
 	Name  string
-	Text  string        `json:",omitempty"` // a person's transcript
-	Turns []speakerTurn `json:",omitempty"` // who speaks when, from the file's start
-	timeSpan
+	Text  string       `json:",omitempty"` // a person's transcript
+	Turns []score.Turn `json:",omitempty"` // who speaks when, from the file's start
+	score.Span
 	pcm []int16
 }
 
@@ -155,9 +156,9 @@ func (o observation) position(at float64) float64 {
 }
 
 // span returns a segment's place in the meeting's audio.
-func (m *meeting) span(s transcript.Segment) timeSpan {
+func (m *meeting) span(s transcript.Segment) score.Span {
 	origin := float64(m.document.Started.UnixMilli())
-	return timeSpan{Start: m.position(origin + 1000*float64(s.Start)), End: m.position(origin + 1000*float64(s.End))}
+	return score.Span{Start: m.position(origin + 1000*float64(s.Start)), End: m.position(origin + 1000*float64(s.End))}
 }
 
 func (m *meeting) subtitles() string {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"maille/bench/speech/score"
 	"maille/node/transcribe/asr"
 )
 
@@ -95,7 +96,7 @@ func checkAccuracy(ctx context.Context, c clip, direct []string, utterances [][]
 		}
 		stored = append(stored, words(text)...)
 	}
-	rate := func(text []string) float64 { return 100 * float64(editDistance(said, text)) / float64(len(said)) }
+	rate := func(text []string) float64 { return 100 * float64(score.Distance(said, text)) / float64(len(said)) }
 	fmt.Printf("  direct: %s\n  maille: %s\n== word error rate, %d words: %.1f%% directly, %.1f%% through maille\n", direct, stored, len(said), rate(direct), rate(stored))
 	if rate(stored)-rate(direct) > maxExtraErrors {
 		return fmt.Errorf("%s: the target is at most %d points more errors", c.name, maxExtraErrors)
@@ -105,7 +106,7 @@ func checkAccuracy(ctx context.Context, c clip, direct []string, utterances [][]
 
 func checkLatency(c clip, direct, shown timedText, median, most time.Duration) error {
 	var latencies []time.Duration
-	for _, m := range anchorWords(direct.words, shown.words) {
+	for _, m := range score.Anchors(direct.words, shown.words) {
 		latencies = append(latencies, shown.times[m.B]-direct.times[m.A])
 	}
 	n := len(latencies)

@@ -8,11 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"maille/bench/speech/score"
 	"maille/node/transcribe/transcript"
 )
 
-func turn(speaker string, start, end float64) speakerTurn {
-	return speakerTurn{timeSpan: timeSpan{Start: start, End: end}, Speaker: speaker}
+func turn(speaker string, start, end float64) score.Turn {
+	return score.Turn{Span: score.Span{Start: start, End: end}, Speaker: speaker}
 }
 
 // written returns a meeting whose audio and transcript both start at the Unix epoch.
@@ -34,7 +35,7 @@ func TestTimesAllowForTheMicrophonesLag(t *testing.T) {
 	m := written("", nil)
 	m.document.Started, m.Started = time.UnixMilli(8000), 10000
 	m.Lags = []struct{ At, Lag float64 }{{12000, 0}, {14000, 500}, {20000, 2000}}
-	if got, want := m.span(transcript.Segment{Start: 5, End: 7}), (timeSpan{Start: 3, End: 4.5}); got != want {
+	if got, want := m.span(transcript.Segment{Start: 5, End: 7}), (score.Span{Start: 3, End: 4.5}); got != want {
 		t.Errorf("the segment is at %v, want %v", got, want)
 	}
 }
@@ -85,9 +86,9 @@ func TestExcerptsAreJoinedThroughSharedSpeakers(t *testing.T) {
 }
 
 func TestSpeakerTargets(t *testing.T) {
-	turns := []speakerTurn{turn("ann", 0, 5), turn("bob", 5, 10)}
-	first, second := recording{Turns: turns, timeSpan: timeSpan{End: 10}}, recording{Turns: turns}
-	second.timeSpan = timeSpan{Start: 10, End: 20}
+	turns := []score.Turn{turn("ann", 0, 5), turn("bob", 5, 10)}
+	first, second := recording{Turns: turns, Span: score.Span{End: 10}}, recording{Turns: turns}
+	second.Span = score.Span{Start: 10, End: 20}
 	segments := func(labels string) (all []transcript.Segment) {
 		for i, label := range labels {
 			start, speaker := transcript.Seconds(5*i), strings.TrimSpace(string(label))

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"maille/bench/speech/score"
 	"maille/node/transcribe/transcript"
 )
 
@@ -24,12 +25,12 @@ const (
 	tuningPrefix = "trn"
 )
 
-func loadTurns(dir string) (map[string][]speakerTurn, error) {
+func loadTurns(dir string) (map[string][]score.Turn, error) {
 	labels, err := os.ReadFile(filepath.Join(dir, "meetings.rttm"))
 	if err != nil {
 		return nil, err
 	}
-	return parseRTTM(string(labels))
+	return score.ParseRTTM(string(labels))
 }
 
 // planSpeakers gives each excerpt a meeting, and each group of excerpts with speakers in common another.
@@ -67,8 +68,8 @@ func planSpeakers(o options) (map[string]plan, error) {
 func withSpeakersInCommon(excerpts []recording) (groups [][]recording) {
 	for _, r := range excerpts {
 		sharesSpeaker := func(other recording) bool {
-			return slices.ContainsFunc(r.Turns, func(a speakerTurn) bool {
-				return slices.ContainsFunc(other.Turns, func(b speakerTurn) bool { return a.Speaker == b.Speaker })
+			return slices.ContainsFunc(r.Turns, func(a score.Turn) bool {
+				return slices.ContainsFunc(other.Turns, func(b score.Turn) bool { return a.Speaker == b.Speaker })
 			})
 		}
 		var merged []recording
@@ -87,10 +88,10 @@ func withSpeakersInCommon(excerpts []recording) (groups [][]recording) {
 
 // speakerScores are those of one or more meetings.
 type speakerScores struct {
-	attribution       attribution
-	oneLabel          attribution // one label for all the audio
-	remapped          attribution // with a mapping for each excerpt
-	collared, precise diarization
+	attribution       score.Attribution
+	oneLabel          score.Attribution // one label for all the audio
+	remapped          score.Attribution // with a mapping for each excerpt
+	collared, precise score.Diarization
 }
 
 func (s *speakerScores) add(t speakerScores) {
@@ -101,24 +102,24 @@ func (s *speakerScores) add(t speakerScores) {
 	s.precise.Add(t.precise)
 }
 
-func rightShare(a attribution) float64 { return percent(a.Right, a.Single) }
+func rightShare(a score.Attribution) float64 { return percent(a.Right, a.Single) }
 
 // labels returns the transcript's turns. A transcript without numbers says that one person speaks.
-func (m *meeting) labels() (labels []speakerTurn) {
+func (m *meeting) labels() (labels []score.Turn) {
 	numbered := slices.ContainsFunc(m.document.Segments, func(s transcript.Segment) bool { return s.Speaker != "" })
 	for _, s := range m.document.Segments {
 		if !numbered {
 			s.Speaker = "1"
 		}
 		if !s.Missing {
-			labels = append(labels, speakerTurn{timeSpan: m.span(s), Speaker: s.Speaker})
+			labels = append(labels, score.Turn{Span: m.span(s), Speaker: s.Speaker})
 		}
 	}
 	return labels
 }
 
 // reference returns the turns of an excerpt at their place in the meeting.
-func (r recording) reference() (turns []speakerTurn) {
+func (r recording) reference() (turns []score.Turn) {
 	for _, t := range r.Turns {
 		t.Start, t.End = r.Start+t.Start, r.Start+t.End
 		turns = append(turns, t)
@@ -127,19 +128,19 @@ func (r recording) reference() (turns []speakerTurn) {
 }
 
 func (m *meeting) speakerScores() (s speakerScores, voices string) {
-	var reference []speakerTurn
+	var reference []score.Turn
 	labels := m.labels()
 	for _, r := range m.Recordings {
 		reference = append(reference, r.reference()...)
-		s.remapped.Add(attributeSpeakers(r.reference(), labels))
+		s.remapped.Add(score.Attribute(r.reference(), labels))
 	}
-	s.attribution = attributeSpeakers(reference, labels)
-	s.oneLabel = attributeSpeakers(reference, []speakerTurn{{timeSpan: timeSpan{End: m.length()}, Speaker: "1"}})
-	s.collared, s.precise = diarize(reference, labels, collar), diarize(reference, labels, 0)
+	s.attribution = score.Attribute(reference, labels)
+	s.oneLabel = score.Attribute(reference, []score.Turn{{Span: score.Span{End: m.length()}, Speaker: "1"}})
+	s.collared, s.precise = score.Diarize(reference, labels, collar), score.Diarize(reference, labels, 0)
 	return s, fmt.Sprintf("%d/%d", countSpeakers(labels), countSpeakers(reference))
 }
 
-func countSpeakers(turns []speakerTurn) int {
+func countSpeakers(turns []score.Turn) int {
 	speakers := make(map[string]bool)
 	for _, t := range turns {
 		speakers[t.Speaker] = true

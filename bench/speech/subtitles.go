@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"maille/bench/speech/score"
 )
 
 // engineLatency is the target for the median time from the end of a word to the screen, in seconds.
@@ -13,11 +15,10 @@ const engineLatency = 4.0
 // skipMark stands for speech that got no subtitle.
 const skipMark = "[…]"
 
-// planSubtitles plays the recordings that have a transcript first, because countErrors can only ignore the end.
+// planSubtitles plays the recordings that have a transcript first, because score.Errors can only ignore the end.
 func planSubtitles(o options) (map[string]plan, error) {
-	if !canTellLanguage(o.language) {
-		return nil, fmt.Errorf("-language %s has no list of frequent words in bench/speech/scorelanguage.go",
-			o.language)
+	if !score.CanTellLanguage(o.language) {
+		return nil, fmt.Errorf("-language %s has no list of frequent words in bench/speech/score", o.language)
 	}
 	all, err := loadRecordings(o.recordings, o.selects)
 	if err != nil {
@@ -39,14 +40,14 @@ func reportSubtitles(o options, meetings []*meeting) error {
 	if err != nil {
 		return err
 	}
-	var stored, shown timedWord
+	var stored, shown score.Timed
 	for _, s := range m.document.Segments {
-		words := normalWords(m.Language, s.Text)
+		words := score.Words(m.Language, s.Text)
 		stored.Words = append(stored.Words, words...)
 		stored.Times = append(stored.Times, voiced.Spread(words, m.span(s))...)
 	}
 	for _, w := range m.Words {
-		shown.Add(normalWords(m.Language, w.Word), m.position(w.At))
+		shown.Add(score.Words(m.Language, w.Word), m.position(w.At))
 	}
 	var seconds float64
 	for _, r := range m.Recordings {
@@ -58,14 +59,14 @@ func reportSubtitles(o options, meetings []*meeting) error {
 		reportLatency(m, stored, shown))
 }
 
-func (m *meeting) voiced() (voiced voicedFrames, err error) {
-	pcm, err := render(voicedRate, "-i", m.path(audioFile))
+func (m *meeting) voiced() (voiced score.Voiced, err error) {
+	pcm, err := render(score.VoicedRate, "-i", m.path(audioFile))
 	if err != nil {
 		return nil, err
 	}
-	sample := func(at float64) int { return min(int(at*voicedRate), len(pcm)) }
+	sample := func(at float64) int { return min(int(at*score.VoicedRate), len(pcm)) }
 	for _, r := range m.Recordings {
-		voiced = append(voiced, findVoiced(pcm[sample(r.Start):sample(r.End)], r.Start)...)
+		voiced = append(voiced, score.FindVoiced(pcm[sample(r.Start):sample(r.End)], r.Start)...)
 	}
 	return voiced, nil
 }
@@ -76,7 +77,7 @@ func reportLanguage(m *meeting) (err error) {
 		err = fmt.Errorf("the transcript's language is %q, not %q", m.document.Language, m.Language)
 	}
 	for _, text := range [][2]string{{"subtitles", m.subtitles()}, {"transcript", m.transcript()}} {
-		passages, singleWords := foreignPassages(m.Language, text[1])
+		passages, singleWords := score.Foreign(m.Language, text[1])
 		fmt.Printf("%s: %d passages, and %d single words\n", text[0], len(passages), len(singleWords))
 		for _, quote := range passages {
 			fmt.Println("  passage:", quote)
@@ -91,8 +92,8 @@ func reportLanguage(m *meeting) (err error) {
 	return err
 }
 
-func reportLosses(m *meeting, stored timedWord, voiced voicedFrames) error {
-	var segments, gaps []timeSpan
+func reportLosses(m *meeting, stored score.Timed, voiced score.Voiced) error {
+	var segments, gaps []score.Span
 	var gapTime float64
 	for _, s := range m.document.Segments {
 		span := m.span(s)
@@ -105,9 +106,9 @@ func reportLosses(m *meeting, stored timedWord, voiced voicedFrames) error {
 	for _, gap := range gaps {
 		fmt.Printf("  %s, for %.1f s\n", m.locate(gap.Start), gap.End-gap.Start)
 	}
-	runs := findLostRuns(normalWords(m.Language, m.subtitles()), stored, gaps)
+	runs := score.LostRuns(score.Words(m.Language, m.subtitles()), stored, gaps)
 	fmt.Printf("runs of %d or more words that the subtitles showed and the transcript lacks: %d\n",
-		lostRunSize, len(runs))
+		score.LostRunSize, len(runs))
 	for _, run := range runs {
 		fmt.Printf("  after %s: %q became %q\n", m.locate(run.After), strings.Join(run.Words, " "),
 			strings.Join(run.Instead, " "))
@@ -123,8 +124,8 @@ func reportLosses(m *meeting, stored timedWord, voiced voicedFrames) error {
 	return nil
 }
 
-func reportLatency(m *meeting, said, shown timedWord) error {
-	latencies := wordLatencies(said, shown)
+func reportLatency(m *meeting, said, shown score.Timed) error {
+	latencies := score.Latencies(said, shown)
 	n := len(latencies)
 	if n == 0 {
 		return errors.New("the subtitles showed no word of the transcript")

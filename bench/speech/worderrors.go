@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"maille/bench/speech/score"
 )
 
 // wordErrors counts the words of people's transcripts, and the errors against them.
@@ -21,12 +23,12 @@ func (m *meeting) wordErrors() map[string]wordErrors {
 	var references [][]string
 	for _, r := range m.Recordings {
 		if r.Text != "" {
-			references = append(references, normalWords(m.Language, r.Text))
+			references = append(references, score.Words(m.Language, r.Text))
 		}
 	}
 	continues := len(references) < len(m.Recordings)
-	subtitles := countErrors(references, normalWords(m.Language, m.subtitles()), continues)
-	stored := countErrors(references, normalWords(m.Language, m.transcript()), continues)
+	subtitles := score.Errors(references, score.Words(m.Language, m.subtitles()), continues)
+	stored := score.Errors(references, score.Words(m.Language, m.transcript()), continues)
 	counts := make(map[string]wordErrors)
 	for i, reference := range references {
 		counts[m.Recordings[i].Name] = wordErrors{len(reference), subtitles[i], stored[i]}

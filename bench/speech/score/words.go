@@ -1,13 +1,12 @@
-package main
+// Package score compares what a speech engine wrote with what was said: words, language, times and speakers. It does no
+// I/O. Times are in seconds.
+package score
 
 import (
 	"regexp"
 	"slices"
 	"strings"
 )
-
-// The score*.go files compare what a speech engine wrote with what was said: words, language, times and speakers. They
-// do no I/O. Times are in seconds.
 
 // fillers are hesitations and interjections that have no agreed spelling, and that a transcript may omit.
 var fillers = map[string][]string{
@@ -35,13 +34,13 @@ var (
 	// Transcribers end a truncated word with a hyphen.
 	truncatedWord = regexp.MustCompile(`\pL+-(\s|$)`)
 	// In speech, "t'" is also the subject "tu".
-	elidedTu  = regexp.MustCompile(`(^|\P{L})t' ?(as|es|avais|étais|auras|aurais)\b`)
-	wordToken = regexp.MustCompile(`[\pL\pM]+'?|\d+`)
+	elidedTu = regexp.MustCompile(`(^|\P{L})t' ?(as|es|avais|étais|auras|aurais)\b`)
+	token    = regexp.MustCompile(`[\pL\pM]+'?|\d+`)
 )
 
-// normalWords returns the words that count in a word error rate. It drops case, punctuation, fillers and truncated
-// words, splits at hyphens and apostrophes, restores elided vowels, and spells out French and English numbers.
-func normalWords(language, text string) (words []string) {
+// Words returns the words that count in a word error rate. It drops case, punctuation, fillers and truncated words,
+// splits at hyphens and apostrophes, restores elided vowels, and spells out French and English numbers.
+func Words(language, text string) (words []string) {
 	text = truncatedWord.ReplaceAllString(typography.Replace(strings.ToLower(text)), " ")
 	switch language {
 	case "fr":
@@ -49,7 +48,7 @@ func normalWords(language, text string) (words []string) {
 	case "en":
 		text = spellEnglishNumbers(contractions.Replace(text))
 	}
-	for _, word := range wordToken.FindAllString(text, -1) {
+	for _, word := range token.FindAllString(text, -1) {
 		if full := elisions[word]; full != "" && language == "fr" {
 			word = full
 		}
@@ -64,14 +63,14 @@ func normalWords(language, text string) (words []string) {
 	return words
 }
 
-// timedWord is a text with a time for each word.
-type timedWord struct {
+// Timed is a text with a time for each word.
+type Timed struct {
 	Words []string
 	Times []float64
 }
 
 // Add appends words that all have the same time.
-func (t *timedWord) Add(words []string, at float64) {
+func (t *Timed) Add(words []string, at float64) {
 	for _, word := range words {
 		t.Words, t.Times = append(t.Words, word), append(t.Times, at)
 	}

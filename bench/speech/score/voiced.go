@@ -1,4 +1,4 @@
-package main
+package score
 
 import (
 	"math"
@@ -8,10 +8,10 @@ import (
 )
 
 const (
-	// voicedRate is the sample rate that findVoiced takes, in Hz.
-	voicedRate = 8000
+	// VoicedRate is the sample rate that FindVoiced takes, in Hz.
+	VoicedRate = 8000
 	frameTime  = 0.02
-	frameSize  = voicedRate * frameTime
+	frameSize  = VoicedRate * frameTime
 
 	// A voiced frame has a pitch in this range (Hz), a normalised autocorrelation of at least minPeriodicity, and at
 	// most voicedRange (25 dB) less power than the loud frames of its recording.
@@ -27,14 +27,14 @@ const (
 	timeTolerance = 0.3
 )
 
-// voicedFrames lists the times of the 20 ms frames that hold a voice, in ascending order. It is independent of the
-// node's detector and of any model.
-type voicedFrames []float64
+// Voiced lists the times of the 20 ms frames that hold a voice, in ascending order. It is independent of the node's
+// detector and of any model.
+type Voiced []float64
 
-// findVoiced analyses one recording, which starts at the given time.
-func findVoiced(pcm []int16, start float64) (voiced voicedFrames) {
+// FindVoiced analyses one recording, which starts at the given time.
+func FindVoiced(pcm []int16, start float64) (voiced Voiced) {
 	var powers []float64
-	for i := 0; i+frameSize+voicedRate/minPitch <= len(pcm); i += frameSize {
+	for i := 0; i+frameSize+VoicedRate/minPitch <= len(pcm); i += frameSize {
 		powers = append(powers, product(pcm[i:], pcm[i:]))
 	}
 	if len(powers) == 0 {
@@ -60,10 +60,10 @@ func product(a, b []int16) float64 {
 
 func isPeriodic(pcm []int16, power float64) bool {
 	decorrelated := false // rumble correlates at every short lag, without having a period
-	for lag := 1; lag <= voicedRate/minPitch; lag++ {
+	for lag := 1; lag <= VoicedRate/minPitch; lag++ {
 		correlation := product(pcm, pcm[lag:]) / math.Sqrt(power*product(pcm[lag:], pcm[lag:]))
 		decorrelated = decorrelated || correlation < 0
-		if decorrelated && lag >= voicedRate/maxPitch && correlation >= minPeriodicity {
+		if decorrelated && lag >= VoicedRate/maxPitch && correlation >= minPeriodicity {
 			return true
 		}
 	}
@@ -72,7 +72,7 @@ func isPeriodic(pcm []int16, power float64) bool {
 
 // Spread estimates when each word of a segment ends. It shares out the segment's voiced frames, or else its duration,
 // by the number of letters.
-func (v voicedFrames) Spread(words []string, segment timeSpan) (ends []float64) {
+func (v Voiced) Spread(words []string, segment Span) (ends []float64) {
 	first, _ := slices.BinarySearch(v, segment.Start)
 	last, _ := slices.BinarySearch(v, segment.End)
 	letters, total := 0, utf8.RuneCountInString(strings.Join(words, ""))
@@ -88,9 +88,9 @@ func (v voicedFrames) Spread(words []string, segment timeSpan) (ends []float64) 
 }
 
 // Unwritten returns the stretches of speech outside all the given segments.
-func (v voicedFrames) Unwritten(segments []timeSpan) (stretches []timeSpan) {
+func (v Voiced) Unwritten(segments []Span) (stretches []Span) {
 	outside := slices.DeleteFunc(slices.Clone(v), func(at float64) bool {
-		return slices.ContainsFunc(segments, timeSpan{at - timeTolerance, at + timeTolerance}.overlaps)
+		return slices.ContainsFunc(segments, Span{at - timeTolerance, at + timeTolerance}.overlaps)
 	})
 	for len(outside) > 0 {
 		n := 1
@@ -98,7 +98,7 @@ func (v voicedFrames) Unwritten(segments []timeSpan) (stretches []timeSpan) {
 			n++
 		}
 		if float64(n)*frameTime >= unwrittenTime {
-			stretches = append(stretches, timeSpan{outside[0] - frameTime/2, outside[n-1] + frameTime/2})
+			stretches = append(stretches, Span{outside[0] - frameTime/2, outside[n-1] + frameTime/2})
 		}
 		outside = outside[n:]
 	}

@@ -1,4 +1,4 @@
-package main
+package score
 
 import (
 	"errors"
@@ -10,15 +10,15 @@ import (
 	"strings"
 )
 
-// speakerTurn says who speaks in a span. The empty Speaker is an unknown voice, which is never right.
-type speakerTurn struct {
-	timeSpan
+// Turn says who speaks in a span. The empty Speaker is an unknown voice, which is never right.
+type Turn struct {
+	Span
 	Speaker string
 }
 
-// parseRTTM returns the turns of each recording in a file of NIST's Rich Transcription Time Marked format.
-func parseRTTM(file string) (map[string][]speakerTurn, error) {
-	turns := make(map[string][]speakerTurn)
+// ParseRTTM returns the turns of each recording in a file of NIST's Rich Transcription Time Marked format.
+func ParseRTTM(file string) (map[string][]Turn, error) {
+	turns := make(map[string][]Turn)
 	for line := range strings.Lines(file) {
 		f := strings.Fields(line)
 		if len(f) == 0 || f[0] != "SPEAKER" {
@@ -32,25 +32,25 @@ func parseRTTM(file string) (map[string][]speakerTurn, error) {
 		if err := errors.Join(startErr, lengthErr); err != nil {
 			return nil, fmt.Errorf("the RTTM line %q: %w", line, err)
 		}
-		turns[f[1]] = append(turns[f[1]], speakerTurn{timeSpan{start, start + length}, f[7]})
+		turns[f[1]] = append(turns[f[1]], Turn{Span{start, start + length}, f[7]})
 	}
 	return turns, nil
 }
 
-// attribution divides the time in which exactly one person speaks.
-type attribution struct {
+// Attribution divides the time in which exactly one person speaks.
+type Attribution struct {
 	Single  float64
 	Covered float64 // with any label
 	Right   float64 // with the right label; simultaneous labels share the time
 }
 
 // Add accumulates the results of another meeting.
-func (a *attribution) Add(b attribution) {
-	*a = attribution{a.Single + b.Single, a.Covered + b.Covered, a.Right + b.Right}
+func (a *Attribution) Add(b Attribution) {
+	*a = Attribution{a.Single + b.Single, a.Covered + b.Covered, a.Right + b.Right}
 }
 
-// attributeSpeakers scores labels under the one-to-one mapping to the speakers that is best for them.
-func attributeSpeakers(reference, labels []speakerTurn) (a attribution) {
+// Attribute scores labels under the one-to-one mapping to the speakers that is best for them.
+func Attribute(reference, labels []Turn) (a Attribution) {
 	together := make(agreement)
 	for _, s := range slice(reference, labels, 0) {
 		if len(s.speakers) != 1 {
@@ -66,20 +66,20 @@ func attributeSpeakers(reference, labels []speakerTurn) (a attribution) {
 	return a
 }
 
-// diarization holds the parts of the diarization error rate, as NIST defines them. Overlapping speech counts once for
+// Diarization holds the parts of the diarization error rate, as NIST defines them. Overlapping speech counts once for
 // each speaker.
-type diarization struct{ Speech, Missed, FalseAlarm, Confused float64 }
+type Diarization struct{ Speech, Missed, FalseAlarm, Confused float64 }
 
 // Add accumulates the results of another meeting.
-func (d *diarization) Add(e diarization) {
-	*d = diarization{d.Speech + e.Speech, d.Missed + e.Missed, d.FalseAlarm + e.FalseAlarm, d.Confused + e.Confused}
+func (d *Diarization) Add(e Diarization) {
+	*d = Diarization{d.Speech + e.Speech, d.Missed + e.Missed, d.FalseAlarm + e.FalseAlarm, d.Confused + e.Confused}
 }
 
 // Errors returns the numerator of the error rate.
-func (d diarization) Errors() float64 { return d.Missed + d.FalseAlarm + d.Confused }
+func (d Diarization) Errors() float64 { return d.Missed + d.FalseAlarm + d.Confused }
 
-// diarize scores labels, except within collar seconds on either side of a reference turn's start and end.
-func diarize(reference, labels []speakerTurn, collar float64) (d diarization) {
+// Diarize scores labels, except within collar seconds on either side of a reference turn's start and end.
+func Diarize(reference, labels []Turn, collar float64) (d Diarization) {
 	together := make(agreement)
 	for _, s := range slice(reference, labels, collar) {
 		speakers, labelled := float64(len(s.speakers)), float64(len(s.labels))
@@ -100,7 +100,7 @@ type period struct {
 }
 
 // slice returns the periods outside the collars.
-func slice(reference, labels []speakerTurn, collar float64) (periods []period) {
+func slice(reference, labels []Turn, collar float64) (periods []period) {
 	var cuts []float64
 	for _, t := range reference {
 		cuts = append(cuts, t.Start-collar, t.Start+collar, t.End-collar, t.End+collar)
@@ -111,7 +111,7 @@ func slice(reference, labels []speakerTurn, collar float64) (periods []period) {
 	slices.Sort(cuts)
 	for i := 1; i < len(cuts); i++ {
 		at := (cuts[i-1] + cuts[i]) / 2
-		near := func(t speakerTurn) bool { return min(math.Abs(t.Start-at), math.Abs(t.End-at)) < collar }
+		near := func(t Turn) bool { return min(math.Abs(t.Start-at), math.Abs(t.End-at)) < collar }
 		if !slices.ContainsFunc(reference, near) {
 			periods = append(periods, period{cuts[i] - cuts[i-1], speakersAt(reference, at), speakersAt(labels, at)})
 		}
@@ -119,7 +119,7 @@ func slice(reference, labels []speakerTurn, collar float64) (periods []period) {
 	return periods
 }
 
-func speakersAt(turns []speakerTurn, at float64) (speakers []string) {
+func speakersAt(turns []Turn, at float64) (speakers []string) {
 	for _, t := range turns {
 		if t.Start <= at && at < t.End && !slices.Contains(speakers, t.Speaker) {
 			speakers = append(speakers, t.Speaker)

@@ -1,4 +1,4 @@
-package main
+package score
 
 import (
 	"regexp"
@@ -26,12 +26,12 @@ const markerDistance = 5
 
 var writtenWord = regexp.MustCompile(`[\pL\pM]+(?:'\pL+)?`)
 
-// canTellLanguage reports whether foreignPassages knows a language.
-func canTellLanguage(language string) bool { return markers[language] != nil }
+// CanTellLanguage reports whether Foreign knows a language.
+func CanTellLanguage(language string) bool { return markers[language] != nil }
 
-// foreignPassages finds other languages in a text. A passage has at least two of their markers, or a word in another
-// script. Single markers are returned apart, because speakers borrow words. Both come with their context.
-func foreignPassages(language, text string) (passages, singleWords []string) {
+// Foreign finds other languages in a text. A passage has at least two of their markers, or a word in another script.
+// Single markers are returned apart, because speakers borrow words. Both come with their context.
+func Foreign(language, text string) (passages, singleWords []string) {
 	words := writtenWord.FindAllString(typography.Replace(strings.ToLower(text)), -1)
 	for first := 0; first < len(words); first++ {
 		weight, last := foreignness(language, words[first]), first

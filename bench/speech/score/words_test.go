@@ -1,4 +1,4 @@
-package main
+package score
 
 import (
 	"slices"
@@ -20,7 +20,7 @@ func TestWordsIgnoreHowSpeechIsWritten(t *testing.T) {
 		{"en", "1867, 2,300, 93, 0", "eighteen sixty seven two thousand three hundred ninety three zero"},
 		{"de", "Äh, die Straße 12", "die strasse 12"},
 	} {
-		if got := strings.Join(normalWords(c.language, c.text), " "); got != c.want {
+		if got := strings.Join(Words(c.language, c.text), " "); got != c.want {
 			t.Errorf("%q gives %q, want %q", c.text, got, c.want)
 		}
 	}
@@ -39,7 +39,7 @@ func TestForeign(t *testing.T) {
 		{"de", "Was ist in die Stadt, so an dem Tag", nil, nil},
 		{"en", "We said c'est la vie et", []string{"we said [ c'est la vie et ]"}, nil},
 	} {
-		passages, single := foreignPassages(c.language, c.text)
+		passages, single := Foreign(c.language, c.text)
 		if !slices.Equal(passages, c.passages) || !slices.Equal(single, c.single) {
 			t.Errorf("%q gives %q and %q, want %q and %q", c.text, passages, single, c.passages, c.single)
 		}

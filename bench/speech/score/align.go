@@ -1,13 +1,13 @@
-package main
+package score
 
 import "slices"
 
-// wordMatch holds the indexes of a word that two texts share.
-type wordMatch struct{ A, B int }
+// Match holds the indexes of a word that two texts share.
+type Match struct{ A, B int }
 
 // alignment is a shortest sequence of edits from a text a to a text b.
 type alignment struct {
-	matches []wordMatch
+	matches []Match
 	// errors counts for each word of a its substitution or deletion, and the insertions after it. Insertions at the
 	// start count for the first word.
 	errors []int
@@ -40,7 +40,7 @@ func trace(cost [][]int32, a, b []string) alignment {
 		switch {
 		case i > 0 && j > 0 && a[i-1] == b[j-1]:
 			i, j = i-1, j-1
-			result.matches = append(result.matches, wordMatch{i, j})
+			result.matches = append(result.matches, Match{i, j})
 			continue
 		case i > 0 && j > 0 && cost[i][j] > cost[i-1][j-1]:
 			i, j = i-1, j-1
@@ -55,17 +55,17 @@ func trace(cost [][]int32, a, b []string) alignment {
 	return result
 }
 
-// editDistance returns the number of substitutions, insertions and deletions that turn a into b.
-func editDistance(a, b []string) int { return int(costs(a, b)[len(a)][len(b)]) }
+// Distance returns the number of substitutions, insertions and deletions that turn a into b.
+func Distance(a, b []string) int { return int(costs(a, b)[len(a)][len(b)]) }
 
-// matchWords returns the words that stay when a is turned into b.
-func matchWords(a, b []string) []wordMatch { return trace(costs(a, b), a, b).matches }
+// Matches returns the words that stay when a is turned into b.
+func Matches(a, b []string) []Match { return trace(costs(a, b), a, b).matches }
 
-// anchorWords returns the matches that are next to another one, because a lone "the" may match anywhere.
-func anchorWords(a, b []string) (anchors []wordMatch) {
-	matches := matchWords(a, b)
+// Anchors returns the matches that are next to another one, because a lone "the" may match anywhere.
+func Anchors(a, b []string) (anchors []Match) {
+	matches := Matches(a, b)
 	follows := func(i int) bool {
-		return i > 0 && i < len(matches) && matches[i] == wordMatch{matches[i-1].A + 1, matches[i-1].B + 1}
+		return i > 0 && i < len(matches) && matches[i] == Match{matches[i-1].A + 1, matches[i-1].B + 1}
 	}
 	for i, m := range matches {
 		if follows(i) || follows(i+1) {
@@ -75,10 +75,10 @@ func anchorWords(a, b []string) (anchors []wordMatch) {
 	return anchors
 }
 
-// countErrors aligns a text with consecutive references, and returns the word errors in each. It needs no times, so it
+// Errors aligns a text with consecutive references, and returns the word errors in each. It needs no times, so it
 // treats subtitles and transcripts alike. If the speech continues after the last reference, the rest of the text is
 // ignored.
-func countErrors(references [][]string, text []string, continues bool) []int {
+func Errors(references [][]string, text []string, continues bool) []int {
 	said := slices.Concat(references...)
 	cost := costs(said, text)
 	if continues {
@@ -95,9 +95,9 @@ func countErrors(references [][]string, text []string, continues bool) []int {
 	return errors
 }
 
-// wordLatencies returns, in ascending order, how much later than it was said each anchored word was shown.
-func wordLatencies(said, shown timedWord) (latencies []float64) {
-	for _, m := range anchorWords(said.Words, shown.Words) {
+// Latencies returns, in ascending order, how much later than it was said each anchored word was shown.
+func Latencies(said, shown Timed) (latencies []float64) {
+	for _, m := range Anchors(said.Words, shown.Words) {
 		latencies = append(latencies, shown.Times[m.B]-said.Times[m.A])
 	}
 	slices.Sort(latencies)

@@ -1,4 +1,4 @@
-package main
+package score
 
 import (
 	"slices"
@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// timedFixture gives the i-th word the time start+i.
-func timedFixture(text string, start float64) (t timedWord) {
+// timed gives the i-th word the time start+i.
+func timed(text string, start float64) (t Timed) {
 	for i, word := range strings.Fields(text) {
 		t.Add([]string{word}, start+float64(i))
 	}
@@ -28,14 +28,14 @@ func TestErrorsOfEachReference(t *testing.T) {
 		{"a x c d e f x x", true, []int{1, 0}},
 		{"a b c x x x x x x x x d e f", true, []int{0, 3}},
 	} {
-		if got := countErrors(references, strings.Fields(c.text), c.continues); !slices.Equal(got, c.want) {
+		if got := Errors(references, strings.Fields(c.text), c.continues); !slices.Equal(got, c.want) {
 			t.Errorf("%q, continues %v: errors %v, want %v", c.text, c.continues, got, c.want)
 		}
 	}
 }
 
 func TestLatenciesSkipLoneMatches(t *testing.T) {
-	got := wordLatencies(timedFixture("a b c the d e f", 0), timedFixture("a b x x the x e f", 10))
+	got := Latencies(timed("a b c the d e f", 0), timed("a b x x the x e f", 10))
 	if want := []float64{10, 10, 11, 11}; !slices.Equal(got, want) {
 		t.Errorf("latencies %v, want %v", got, want)
 	}
@@ -45,7 +45,7 @@ func TestLostRuns(t *testing.T) {
 	const shown = "a b c d e f g h i j"
 	for _, c := range []struct {
 		name, shown, transcript string
-		gaps                    []timeSpan
+		gaps                    []Span
 		want                    string
 	}{
 		{"the same", shown, shown, nil, ""},
@@ -57,11 +57,11 @@ func TestLostRuns(t *testing.T) {
 		{"a lone match does not divide a run", shown, "a b e i j", nil, "c d e f g h"},
 		{"other words", shown, "a b v w x y z h i j", nil, ""},
 		{"a stutter", "a b x x x x x x c d", "a b c d", nil, ""},
-		{"a gap there", shown, "a b h i j", []timeSpan{{1.2, 1.8}}, ""},
-		{"a gap elsewhere", shown, "a b h i j", []timeSpan{{3.2, 3.8}}, "c d e f g"},
+		{"a gap there", shown, "a b h i j", []Span{{1.2, 1.8}}, ""},
+		{"a gap elsewhere", shown, "a b h i j", []Span{{3.2, 3.8}}, "c d e f g"},
 	} {
 		var got []string
-		for _, run := range findLostRuns(strings.Fields(c.shown), timedFixture(c.transcript, 0), c.gaps) {
+		for _, run := range LostRuns(strings.Fields(c.shown), timed(c.transcript, 0), c.gaps) {
 			got = append(got, strings.Join(run.Words, " "))
 		}
 		if strings.Join(got, "|") != c.want {
