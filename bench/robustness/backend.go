@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
 	"maille/bench/sim"
 	"maille/node/auth"
 	adminpb "maille/proto/admin"
@@ -24,40 +25,40 @@ import (
 const callTimeout = 10 * time.Second
 
 // callAPI starts a call of the backend. It returns false if the step is not one.
-func (r *run) callAPI(s Step) bool {
+func (r *run) callAPI(s schedule.Step) bool {
 	v, _ := r.view(s.Target)
 	room, node := cmp.Or(v.Room, mainRoom), r.balance(r.random(s), "").Name()
 	e := history.Event{Node: node, Room: room, Identity: s.Target, Sid: v.Sid, Value: s.Arg}
 	update := &livekit.UpdateParticipantRequest{Room: room, Identity: s.Target}
 	var request, response proto.Message = update, nil
 	switch s.Op {
-	case SetRole:
+	case schedule.SetRole:
 		e.Key, update.Attributes = "role", map[string]string{"role": s.Arg}
-	case SetMetadata:
+	case schedule.SetMetadata:
 		e.Key, update.Metadata = "metadata", s.Arg
-	case Demote:
+	case schedule.Demote:
 		e.Key, e.Value = "permission", "false"
 		update.Permission = &livekit.ParticipantPermission{CanSubscribe: true, CanPublish: true, CanPublishData: true}
-	case HostMute:
+	case schedule.HostMute:
 		e.Name, e.Track = "MutePublishedTrack", v.Track
 		request = &livekit.MuteRoomTrackRequest{Room: room, Identity: s.Target, TrackSid: v.Track, Muted: true}
-	case Move:
+	case schedule.Move:
 		e.Name, e.Value = "MoveParticipant", sideRoom
 		request = &livekit.MoveParticipantRequest{Room: room, Identity: s.Target, DestinationRoom: sideRoom}
-	case Remove:
+	case schedule.Remove:
 		e.Name, request = "RemoveParticipant", &livekit.RoomParticipantIdentity{Room: room, Identity: s.Target}
-	case SendData:
+	case schedule.SendData:
 		e = history.Event{Name: "SendData", Node: node, Room: room, ID: fmt.Sprint("api:", r.messages.Add(1))}
 		request = &livekit.SendDataRequest{Room: room, Data: []byte(e.ID)}
-	case RoomMetadata:
+	case schedule.RoomMetadata:
 		e = history.Event{Name: "UpdateRoomMetadata", Node: node, Room: room, Value: s.Arg}
 		request, response = &livekit.UpdateRoomMetadataRequest{Room: room, Metadata: s.Arg}, new(livekit.Room)
-	case DeleteRoom:
+	case schedule.DeleteRoom:
 		e, request = history.Event{Name: "DeleteRoom", Node: node, Room: mainRoom}, &livekit.DeleteRoomRequest{Room: mainRoom}
-	case ClaimPIN:
+	case schedule.ClaimPIN:
 		r.claimPIN(s)
 		return true
-	case RevokeKey:
+	case schedule.RevokeKey:
 		r.steps.Go(func() { r.revokeKey(node) })
 		return true
 	default:
@@ -67,17 +68,17 @@ func (r *run) callAPI(s Step) bool {
 		e.Name, response = "UpdateParticipant", new(livekit.ParticipantInfo)
 	}
 	r.steps.Go(func() {
-		if r.call(e, request, response); s.Op == DeleteRoom {
+		if r.call(e, request, response); s.Op == schedule.DeleteRoom {
 			r.join(s.Target, s.Arg)
 		}
 	})
 	return true
 }
 
-func (r *run) claimPIN(s Step) {
+func (r *run) claimPIN(s schedule.Step) {
 	pin := fmt.Sprintf("%06d", s.At.Milliseconds())
 	for _, i := range r.random(s).Perm(r.Nodes)[:2] {
-		node := NodeName(i)
+		node := schedule.NodeName(i)
 		request := &livekit.CreateSIPDispatchRuleRequest{DispatchRule: &livekit.SIPDispatchRuleInfo{Rule: &livekit.SIPDispatchRule{
 			Rule: &livekit.SIPDispatchRule_DispatchRuleDirect{DispatchRuleDirect: &livekit.SIPDispatchRuleDirect{RoomName: "room-" + node, Pin: pin}},
 		}}}

@@ -6,10 +6,11 @@ import (
 	"time"
 
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
 )
 
 // blockMedia drops the clients' media to and from a machine, and records the state of the pages when that ends.
-func (r *run) blockMedia(s Step, m *machine) {
+func (r *run) blockMedia(s schedule.Step, m *machine) {
 	r.recordFault(s, history.Event{Name: history.Blocked, Node: m.Name()})
 	port := netip.AddrPortFrom(netip.MustParseAddr(m.options.Config.Bind), uint16(m.options.Config.Ports.MediaUDP))
 	r.dropUDP(s.For, func(from, to netip.AddrPort) bool { return port == from || port == to })

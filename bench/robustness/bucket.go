@@ -12,6 +12,7 @@ import (
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
+	"maille/bench/robustness/schedule"
 	"maille/node/config"
 )
 
@@ -33,7 +34,7 @@ func (r *recordingRun) startBucket() {
 	b := &bucket{run: r, objects: s3mem.New()}
 	check(b.objects.CreateBucket(bucketConfig.Bucket))
 	b.server, r.bucket = gofakes3.New(b.objects).Server(), b
-	r.serve(r.net.Host(bucketHost, Regions[0], "10.2.0.2"), ":9000", b)
+	r.serve(r.net.Host(bucketHost, schedule.Regions[0], "10.2.0.2"), ":9000", b)
 }
 
 // ServeHTTP carries out a request once it has arrived in full, even if its client has since given up.
@@ -48,11 +49,11 @@ func (b *bucket) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	writes := req.Method != http.MethodGet && req.Method != http.MethodHead
 	condition := req.Header.Get("If-Match") + req.Header.Get("If-None-Match")
 	if writes && condition != "" {
-		switch b.run.setting(Storage).Arg {
-		case Ignores:
+		switch b.run.Setting(schedule.Storage).Arg {
+		case schedule.Ignores:
 			req.Header.Del("If-Match")
 			req.Header.Del("If-None-Match")
-		case Refuses:
+		case schedule.Refuses:
 			w.WriteHeader(http.StatusNotImplemented)
 			_, _ = io.WriteString(w, "<Error><Code>NotImplemented</Code></Error>") // the node retries if this fails
 			return

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
 )
 
 // The chat history only has the messages of the built-in page, whereas the other users run livekit-client. For each
@@ -19,14 +20,14 @@ const (
 func isTypist(user string) bool { return strings.HasPrefix(user, typistPrefix) }
 
 // writeChat records a successful call if the message gets its receipt.
-func (r *run) writeChat(s Step) {
+func (r *run) writeChat(s schedule.Step) {
 	who, random := fmt.Sprint(typistPrefix, s.At.Milliseconds()), r.random(s)
 	e := history.Event{Kind: history.Call, Name: history.KeepMessage, ID: who, Since: r.now(), Room: r.room}
 	admission := r.knock(r.balance(random, "").Name(), who)
 	if admission.Token == "" {
 		return
 	}
-	r.open(who, Regions[random.IntN(len(Regions))], admission.Identity, admission.Token)
+	r.open(who, schedule.Regions[random.IntN(len(schedule.Regions))], admission.Identity, admission.Token)
 	page, written := r.page(who), false
 	defer page.Leave()
 	for start := time.Now(); time.Since(start) < typistTimeout; time.Sleep(typistInterval) {

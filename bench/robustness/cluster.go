@@ -16,6 +16,7 @@ import (
 
 	"maille/bench/integration"
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
 	"maille/bench/sim"
 	"maille/node"
 	"maille/node/config"
@@ -26,7 +27,7 @@ import (
 const (
 	clusterName = "robustness"
 	apiKey      = "APIbackend"
-	spareKey    = "APIspare" // for RevokeKey
+	spareKey    = "APIspare" // for schedule.RevokeKey
 	apiSecret   = "a-secret-for-simulations-of-32-bytes-or-more"
 
 	// healthCheckDelay is how long the load balancer keeps using a node that has stopped responding.
@@ -40,9 +41,9 @@ type machine struct {
 	process *process // nil while the node is down or stopping
 	// The load balancer avoids the node between these times.
 	unhealthyFrom, unhealthyUntil time.Time
-	// overloads is the number of Overload steps in effect.
+	// overloads is the number of schedule.Overload steps in effect.
 	overloads atomic.Int32
-	// diskResumes is the end of a PauseDisk, or nil.
+	// diskResumes is the end of a schedule.PauseDisk, or nil.
 	diskResumes atomic.Pointer[time.Time]
 }
 
@@ -82,7 +83,7 @@ func (r *run) newMachine(i int) *machine {
 	for founder := range r.Nodes {
 		launcher.Seeds = append(launcher.Seeds, nodeIP(founder)+":7946")
 	}
-	m := &machine{Host: r.net.Host(NodeName(i), Regions[i%len(Regions)], nodeIP(i))}
+	m := &machine{Host: r.net.Host(schedule.NodeName(i), schedule.Regions[i%len(schedule.Regions)], nodeIP(i))}
 	m.options = must(launcher.Options(m.Name(), m.Host))
 	cfg := &m.options.Config
 	cfg.Keys = map[string]string{apiKey: apiSecret, spareKey: apiSecret + "-spare"}
@@ -98,14 +99,14 @@ func (r *run) newMachine(i int) *machine {
 	}
 	m.options.CPU = func() float64 { return 0 }
 	m.options.SkipComposition, m.options.RaftDisk = true, m.writeToDisk
-	if r.includes(Overload) {
+	if r.includes(schedule.Overload) {
 		m.options.PacketWait = m.packetWait
 	}
 	for _, s := range r.Steps {
-		if s.Op == Skew && s.Target == cfg.Name {
+		if s.Op == schedule.Skew && s.Target == cfg.Name {
 			m.options.ClockOffset = s.For
 		}
-		if s.Op == SlowClock && s.Target == cfg.Name {
+		if s.Op == schedule.SlowClock && s.Target == cfg.Name {
 			m.options.ClockOffset = clockError
 		}
 	}
@@ -178,7 +179,7 @@ func (r *run) startCluster() {
 	}
 	time.Sleep(healthCheckDelay)
 	// A restart before the switch would keep the cluster in store format 1, in which PINs are not unique across nodes.
-	for r.includes(ClaimPIN) && must(r.running()[0].saveSnapshot()).Format() < state.Format {
+	for r.includes(schedule.ClaimPIN) && must(r.running()[0].saveSnapshot()).Format() < state.Format {
 		check(ctx.Err())
 		time.Sleep(time.Second)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
 )
 
 const (
@@ -37,16 +38,16 @@ type vote struct {
 }
 
 // chair starts a step of the groups or the vote. It returns false if the step is not one.
-func (r *run) chair(s Step) bool {
+func (r *run) chair(s schedule.Step) bool {
 	node := r.balance(r.random(s), "").Name()
-	action, ok := map[Op]func(){
-		OpenGroups:  func() { r.openGroups(node) },
-		SendToGroup: func() { r.sendToGroup(node, s) },
-		CloseGroups: func() { r.regroup(node, "close", nil, r.everyoneIn(func(int) string { return "" })) },
-		OpenVote:    func() { r.openVote(node, s.Arg) },
-		Vote:        func() { r.vote(s) },
-		CloseVote:   func() { r.endVote(node, history.Close) },
-		CancelVote:  func() { r.endVote(node, history.Cancel) },
+	action, ok := map[schedule.Op]func(){
+		schedule.OpenGroups:  func() { r.openGroups(node) },
+		schedule.SendToGroup: func() { r.sendToGroup(node, s) },
+		schedule.CloseGroups: func() { r.regroup(node, "close", nil, r.everyoneIn(func(int) string { return "" })) },
+		schedule.OpenVote:    func() { r.openVote(node, s.Arg) },
+		schedule.Vote:        func() { r.vote(s) },
+		schedule.CloseVote:   func() { r.endVote(node, history.Close) },
+		schedule.CancelVote:  func() { r.endVote(node, history.Cancel) },
 	}[s.Op]
 	if ok {
 		r.steps.Go(action)
@@ -76,9 +77,9 @@ func (r *run) openGroups(node string) {
 	r.regroup(node, "open", object{"groups": groups}, numbers)
 }
 
-func (r *run) sendToGroup(node string, s Step) {
+func (r *run) sendToGroup(node string, s schedule.Step) {
 	v, present := r.view(s.Target)
-	if groups := r.request(node, Host, "GET groups", nil).Groups; present && len(groups) > 0 {
+	if groups := r.request(node, schedule.Host, "GET groups", nil).Groups; present && len(groups) > 0 {
 		id := groups[r.random(s, "group").IntN(len(groups))].ID
 		r.regroup(node, "assign", object{"identity": v.Identity, "group": id},
 			map[string]string{v.Identity: history.GroupNumber("-group-" + id)})
@@ -88,7 +89,7 @@ func (r *run) sendToGroup(node string, s Step) {
 // regroup sends a request, and records the group to which it sends each identity.
 func (r *run) regroup(node, route string, body object, groups map[string]string) {
 	e := history.Event{Kind: history.Call, Name: history.SendToGroup, Since: r.now(), Node: node, Room: r.room}
-	e.Error = r.request(node, Host, "POST groups/"+route, body).Code
+	e.Error = r.request(node, schedule.Host, "POST groups/"+route, body).Code
 	for _, identity := range slices.Sorted(maps.Keys(groups)) {
 		e.Identity, e.Key, e.Value = identity, "group/"+identity, groups[identity]
 		r.record(e)
@@ -108,16 +109,16 @@ func (r *run) groupRooms() (rooms []string) {
 }
 
 func (r *run) openVote(node, kind string) {
-	r.request(node, Host, "POST polls", object{"id": "motion", "kind": kind, "question": "Adopt the budget?"})
+	r.request(node, schedule.Host, "POST polls", object{"id": "motion", "kind": kind, "question": "Adopt the budget?"})
 	var voters []string
-	for _, p := range r.request(node, Host, "GET voters", nil).People {
+	for _, p := range r.request(node, schedule.Host, "GET voters", nil).People {
 		voters = append(voters, p.ID)
 	}
-	r.request(node, Host, "POST "+motion+"/open", object{"voters": voters})
+	r.request(node, schedule.Host, "POST "+motion+"/open", object{"voters": voters})
 }
 
 // vote repeats one ballot on any node until it is acknowledged or refused, and records the former.
-func (r *run) vote(s Step) {
+func (r *run) vote(s schedule.Step) {
 	random := r.random(s)
 	choice, nonce := random.IntN(3), fmt.Sprintf("%032x", random.Uint64())
 	e := history.Event{Kind: history.Call, Name: history.CastBallot, Since: r.now(), Value: fmt.Sprint(choice)}
@@ -148,17 +149,17 @@ func (r *run) vote(s Step) {
 // endVote sends one request, and records it with its error.
 func (r *run) endVote(node, how string) {
 	e := history.Event{Kind: history.Call, Name: history.EndVote, Since: r.now(), Node: node, Value: how}
-	e.Error = r.request(node, Host, "POST "+motion+"/"+how, nil).Code
+	e.Error = r.request(node, schedule.Host, "POST "+motion+"/"+how, nil).Code
 	r.record(e)
 }
 
 // finishVote closes the vote after the last fault, if it was opened.
 func (r *run) finishVote() {
-	if !r.includes(OpenVote) {
+	if !r.includes(schedule.OpenVote) {
 		return
 	}
 	for range ballotAttempts {
-		code := r.request(r.running()[0].Name(), Host, "POST "+motion+"/close", nil).Code
+		code := r.request(r.running()[0].Name(), schedule.Host, "POST "+motion+"/close", nil).Code
 		if slices.Contains([]string{"", "no_poll", "poll_not_opened", "poll_cancelled"}, code) {
 			return
 		}
@@ -173,7 +174,7 @@ func (r *run) observeCouncil(node string, entries map[string]string) {
 			entries["room/"+u.identity] = room
 		}
 	}
-	result := r.request(node, Host, "GET "+motion, nil)
+	result := r.request(node, schedule.Host, "GET "+motion, nil)
 	entries["vote"], entries["turnout"] = result.State, fmt.Sprint(result.Turnout)
 	entries["cancellation"] = result.Cancellation
 	for _, voter := range result.Roll {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
 	"maille/node/admin/summary"
 	adminpb "maille/proto/admin"
 )
@@ -24,7 +25,7 @@ const (
 
 // degrade starts one of the faults of schedule/degraded.go, and observes the pages and the status while it lasts. It
 // returns false if the step is another.
-func (r *run) degrade(s Step) bool {
+func (r *run) degrade(s schedule.Step) bool {
 	promise, ok := promises[s.Op]
 	if !ok {
 		return false
@@ -36,7 +37,7 @@ func (r *run) degrade(s Step) bool {
 		return true
 	case onPath:
 		e.Node, e.Peer = min(a.Name(), b.Name()), max(a.Name(), b.Name())
-	case s.Op != NoFault:
+	case s.Op != schedule.NoFault:
 		e.Node = a.Name()
 	}
 	e.Until, e.Bound = r.now()+history.Time(s.For.Milliseconds()), history.Time(promise.silence.Milliseconds())
@@ -61,23 +62,23 @@ func (r *run) degrade(s Step) bool {
 
 // promises holds, from docs/guarantees.md, the longest silence that each fault may cause and the kind of problem that
 // the status must show.
-var promises = map[Op]struct {
+var promises = map[schedule.Op]struct {
 	silence time.Duration
 	problem string
 }{
-	DropFlow:   {2 * time.Second, summary.LinkDetour},
-	CutPath:    {2 * time.Second, summary.LinkDetour},
-	CutOneWay:  {2 * time.Second, summary.LinkDetour},
-	LossyPath:  {2 * time.Second, summary.LinkDetour},
-	FlapPath:   {2 * time.Second, summary.LinkDetour},
-	LoseUDP:    {10 * time.Second, summary.NodeCutOff},
-	PauseDisk:  {time.Second, summary.DiskSlow},
-	SlowClock:  {time.Second, summary.ClockOffset},
-	CloseMedia: {6 * time.Second, summary.MediaUnreachable},
-	NoFault:    {time.Second, ""},
+	schedule.DropFlow:   {2 * time.Second, summary.LinkDetour},
+	schedule.CutPath:    {2 * time.Second, summary.LinkDetour},
+	schedule.CutOneWay:  {2 * time.Second, summary.LinkDetour},
+	schedule.LossyPath:  {2 * time.Second, summary.LinkDetour},
+	schedule.FlapPath:   {2 * time.Second, summary.LinkDetour},
+	schedule.LoseUDP:    {10 * time.Second, summary.NodeCutOff},
+	schedule.PauseDisk:  {time.Second, summary.DiskSlow},
+	schedule.SlowClock:  {time.Second, summary.ClockOffset},
+	schedule.CloseMedia: {6 * time.Second, summary.MediaUnreachable},
+	schedule.NoFault:    {time.Second, ""},
 }
 
-func (r *run) startDegradation(s Step, a, b *process) {
+func (r *run) startDegradation(s schedule.Step, a, b *process) {
 	ip := func(p *process) netip.Addr { return netip.MustParseAddr(p.options.Config.Bind) }
 	between := func(from, to netip.AddrPort) bool {
 		return from.Addr() == ip(a) && to.Addr() == ip(b) || from.Addr() == ip(b) && to.Addr() == ip(a)
@@ -88,35 +89,35 @@ func (r *run) startDegradation(s Step, a, b *process) {
 	}
 	effect := history.Harmless
 	switch s.Op {
-	case DropFlow:
+	case schedule.DropFlow:
 		port := uint16(a.options.Config.Ports.Link)
 		r.dropUDP(s.For, func(from, to netip.AddrPort) bool {
 			return between(from, to) && from.Port() == port && to.Port() == port
 		})
-	case CutPath:
+	case schedule.CutPath:
 		cutBoth(s.For)
-	case CutOneWay:
+	case schedule.CutOneWay:
 		r.cut(a.Name(), b.Name(), s.For)
-	case LossyPath:
+	case schedule.LossyPath:
 		r.dropUDP(s.For, randomly(r.random("loss"), between))
-	case FlapPath:
+	case schedule.FlapPath:
 		r.steps.Go(func() {
 			for range s.For / flapPeriod {
 				cutBoth(flapDown)
 				time.Sleep(flapPeriod)
 			}
 		})
-	case LoseUDP:
+	case schedule.LoseUDP:
 		effect = history.Unreachable
 		r.dropUDP(s.For, func(from, to netip.AddrPort) bool {
 			return nodeNetwork.Contains(from.Addr()) && nodeNetwork.Contains(to.Addr()) &&
 				(from.Addr() == ip(a)) != (to.Addr() == ip(a))
 		})
-	case PauseDisk:
+	case schedule.PauseDisk:
 		a.diskResumes.Store(new(time.Now().Add(diskPause)))
-	case SlowClock: // see newMachine
+	case schedule.SlowClock: // see newMachine
 		effect = history.Skewed
-	case CloseMedia:
+	case schedule.CloseMedia:
 		r.blockMedia(s, a.machine)
 		return
 	}

@@ -12,6 +12,7 @@ import (
 	"unsafe"
 
 	"maille/bench/robustness/readback"
+	"maille/bench/robustness/schedule"
 )
 
 // scanInterval is how often the disks are read. A chunk that exists for less time can go unnoticed.
@@ -35,8 +36,8 @@ func newDisks(r *recordingRun) *disks {
 // mount returns the record.dir for a new process of a node.
 func (d *disks) mount(node string) string {
 	disk := node
-	if d.run.setting(Storage).Target == SharedDisk {
-		disk = SharedDisk
+	if d.run.Setting(schedule.Storage).Target == schedule.SharedDisk {
+		disk = schedule.SharedDisk
 	}
 	link := filepath.Join(d.run.newDir(), "recordings")
 	check(os.MkdirAll(filepath.Join(d.dir, disk), 0o750))

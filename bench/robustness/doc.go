@@ -1,11 +1,11 @@
 // Package robustness runs meetings on complete nodes in virtual time while faults overlap, and checks that the server
 // keeps its guarantees. Run it with make robustness.
 //
-//  1. schedulegenerate.go: Generate turns a seed into user actions, API calls and faults.
+//  1. schedule/generate.go: Generate turns a seed into user actions, API calls and faults.
 //  2. run.go: Run executes them on the network of package sim, with the clients of package browser.
 //  3. observe.go: run.settle waits for the cluster to converge, and records what every client and node shows.
 //  4. history/check.go: Check compares the history with the guarantees.
-//  5. schedule.go: Shrink reduces a failing schedule.
+//  5. schedule/schedule.go: Shrink reduces a failing schedule.
 //
 // A seed fixes the schedule and the network, but not goroutine scheduling, map order or Raft's election timeouts. A
 // failure can therefore take several runs to reproduce.
@@ -29,7 +29,7 @@
 //
 // # Recordings, transcripts, SIP lines and empty rooms
 //
-// From seed 60001 (schedulerecording.go), the backend records a participant, a track or audio, to each node's disk, a
+// From seed 60001 (schedule/recording.go), the backend records a participant, a track or audio, to each node's disk, a
 // shared disk (disk.go) or a bucket (bucket.go) that honours, ignores or refuses conditional writes. The faults follow
 // the recording: they hit its node, its successor during the takeover, or an upload. One clock may be two minutes off.
 // Every frame carries a counter, and the run remembers each counter that a chunk or a file has ever held (stored.go).

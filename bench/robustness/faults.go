@@ -7,21 +7,22 @@ import (
 	"time"
 
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
 )
 
 // stopDrainTimeout is how long a stopping node drains. It is short, so that some clients are left when it shuts down.
 const stopDrainTimeout = 2 * time.Second
 
 // inject starts a node fault. It returns false if the step is not one.
-func (r *run) inject(s Step) bool {
+func (r *run) inject(s schedule.Step) bool {
 	p := r.resolve(s.Target)
-	if p == nil && s.Op != AddNode {
+	if p == nil && s.Op != schedule.AddNode {
 		return true
 	}
 	switch s.Op {
-	case Kill, PowerOff:
+	case schedule.Kill, schedule.PowerOff:
 		r.kill(s, p)
-	case LoseQuorum:
+	case schedule.LoseQuorum:
 		_, voters := r.raft()
 		majority := len(voters)/2 + 1
 		for _, other := range r.running() {
@@ -30,12 +31,12 @@ func (r *run) inject(s Step) bool {
 				majority--
 			}
 		}
-	case Freeze:
+	case schedule.Freeze:
 		r.recordFault(s, history.Event{Name: history.Unreachable, Node: p.Name()})
 		r.markUnhealthy(p, s.For)
 		r.net.Freeze(p.Name(), s.For)
 		r.after(s.For, func() {})
-	case Partition:
+	case schedule.Partition:
 		r.recordFault(s, history.Event{Name: history.Unreachable, Node: p.Name()})
 		for _, m := range r.machines {
 			if m != p.machine {
@@ -43,36 +44,36 @@ func (r *run) inject(s Step) bool {
 				r.cut(m.Name(), p.Name(), s.For)
 			}
 		}
-	case OneWay:
+	case schedule.OneWay:
 		if to := r.resolve(s.Arg); to != nil && to != p {
 			r.recordFault(s, history.Event{Name: history.Unreachable, Node: p.Name(), Peer: to.Name()})
 			r.cut(p.Name(), to.Name(), s.For)
 		}
-	case BucketOutage:
+	case schedule.BucketOutage:
 		r.recordFault(s, history.Event{Name: history.Harmless, Node: p.Name()})
 		r.cut(p.Name(), bucketHost, s.For)
 		r.cut(bucketHost, p.Name(), s.For)
-	case Overload:
+	case schedule.Overload:
 		r.overload(s, p.machine)
-	case BlockMedia:
+	case schedule.BlockMedia:
 		r.blockMedia(s, p.machine)
-	case Drain:
+	case schedule.Drain:
 		r.recordFault(s, history.Event{Name: history.Harmless, Node: p.Name()})
 		r.steps.Go(func() { r.drain(p, s.For) })
-	case Stop:
+	case schedule.Stop:
 		r.stop(s, p)
-	case RemoveNode:
+	case schedule.RemoveNode:
 		if len(r.running()) > 3 {
 			r.stop(s, p)
 		}
-	case AddNode:
+	case schedule.AddNode:
 		m := r.addMachine()
 		r.recordFault(s, history.Event{Name: history.Harmless, Node: m.Name()})
 		if s.Arg == "unchecked" { // as with round-robin DNS, clients arrive before the node is ready
 			r.locked(func() { m.unhealthyUntil = time.Time{} })
 		}
 		r.steps.Go(func() { r.boot(m) })
-	case Skew: // see newMachine
+	case schedule.Skew: // see newMachine
 		r.record(history.Event{Kind: history.Fault, Name: history.Skewed, Reason: string(s.Op), Node: p.Name(), Until: history.Forever})
 	default:
 		return false
@@ -82,7 +83,7 @@ func (r *run) inject(s Step) bool {
 
 // resolve returns the running node that a step's target stands for, or nil.
 func (r *run) resolve(target string) *process {
-	if target == Leader {
+	if target == schedule.Leader {
 		target, _ = r.raft()
 	} else if v, ok := r.view(target); ok {
 		target = v.Node
@@ -95,7 +96,7 @@ func (r *run) resolve(target string) *process {
 	return nil
 }
 
-func (r *run) recordFault(s Step, e history.Event) {
+func (r *run) recordFault(s schedule.Step, e history.Event) {
 	e.Kind, e.Reason, e.Until = history.Fault, string(s.Op), r.now()+history.Time(s.For.Milliseconds())
 	r.record(e)
 }
@@ -111,7 +112,7 @@ func (r *run) takeDown(p *process) {
 }
 
 // kill ends a process. Its successor gets a copy of the data directory, because closing the node still writes to it.
-func (r *run) kill(s Step, p *process) {
+func (r *run) kill(s schedule.Step, p *process) {
 	r.recordFault(s, history.Event{Name: history.Down, Node: p.Name()})
 	r.takeDown(p)
 	disk := r.newDir()
@@ -121,7 +122,7 @@ func (r *run) kill(s Step, p *process) {
 	if r.OpensFiles() {
 		r.files.disks.unmount(p)
 	}
-	if s.Op == PowerOff {
+	if s.Op == schedule.PowerOff {
 		r.net.Kill(p.Name())
 	} else {
 		r.net.Crash(p.Name())
@@ -133,7 +134,7 @@ func (r *run) kill(s Step, p *process) {
 	})
 }
 
-func (r *run) stop(s Step, p *process) {
+func (r *run) stop(s schedule.Step, p *process) {
 	r.takeDown(p)
 	r.steps.Go(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), stopDrainTimeout)
@@ -148,7 +149,7 @@ func (r *run) stop(s Step, p *process) {
 		if leader, voters := r.raft(); leader != "" {
 			r.record(history.Event{Kind: history.Stopped, Node: p.Name(), Voters: len(voters)})
 		}
-		if s.Op == Stop {
+		if s.Op == schedule.Stop {
 			time.Sleep(s.For)
 			r.boot(p.machine)
 		}

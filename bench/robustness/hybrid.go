@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
 )
 
 // listedVisit is an entry of the attendance list.
@@ -24,8 +25,8 @@ func listedNames(visits []listedVisit, identity string) string {
 }
 
 // attend starts a participant's request to the meeting service. It returns false if the step is not one.
-func (r *run) attend(s Step) bool {
-	if s.Op != SitAtTable && s.Op != AcceptGroup && s.Op != Rename {
+func (r *run) attend(s schedule.Step) bool {
+	if s.Op != schedule.SitAtTable && s.Op != schedule.AcceptGroup && s.Op != schedule.Rename {
 		return false
 	}
 	v, present := r.view(s.Target)
@@ -41,12 +42,12 @@ func (r *run) attend(s Step) bool {
 			return r.requestWithPass(e.Node, s.Target, pass, request, body)
 		}
 		switch s.Op {
-		case SitAtTable:
+		case schedule.SitAtTable:
 			e.Name, e.Error = history.SitAtTable, send("POST companion", object{"on": true}).Code
-		case Rename:
+		case schedule.Rename:
 			e.Name, e.Key, e.Value, e.Sid = history.Rename, history.OwnName, s.Target+" "+s.Arg, v.Sid
 			e.Error = send("POST name", object{"name": e.Value}).Code
-		case AcceptGroup:
+		case schedule.AcceptGroup:
 			group := send("GET groups", nil).Invited
 			if group == "" {
 				return

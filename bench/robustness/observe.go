@@ -10,6 +10,7 @@ import (
 
 	"maille/bench/robustness/browser"
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
 	"maille/node/admin"
 	"maille/node/auth"
 	"maille/node/store/legacy"
@@ -37,10 +38,10 @@ const (
 func (r *run) settle() history.Report {
 	deadline := time.Now().Add(settleTimeout)
 	r.finishVote()
-	r.join(newcomer, Regions[r.Seed%uint64(len(Regions))])
+	r.join(newcomer, schedule.Regions[r.Seed%uint64(len(schedule.Regions))])
 	r.steps.Wait()
 	time.Sleep(time.Second)
-	r.act(Step{Op: Publish, Target: newcomer})
+	r.act(schedule.Step{Op: schedule.Publish, Target: newcomer})
 	time.Sleep(r.Quiet - time.Second)
 	for _, p := range r.pages {
 		p.Chat()
@@ -61,7 +62,7 @@ func (r *run) settle() history.Report {
 		for _, e := range observations {
 			r.logf("%v", e)
 		}
-		if r.includes(RevokeKey) {
+		if r.includes(schedule.RevokeKey) {
 			report = history.Check(append(events, r.restoreSnapshot()))
 		}
 		report.Counts["simulated seconds"] = int(r.now() / history.Second)
@@ -69,8 +70,8 @@ func (r *run) settle() history.Report {
 	}
 }
 
-func (r *run) includes(op Op) bool {
-	return slices.ContainsFunc(r.Steps, func(s Step) bool { return s.Op == op })
+func (r *run) includes(op schedule.Op) bool {
+	return slices.ContainsFunc(r.Steps, func(s schedule.Step) bool { return s.Op == op })
 }
 
 func (r *run) observe() (all []history.Event) {
@@ -90,10 +91,10 @@ func (r *run) observe() (all []history.Event) {
 		for _, room := range r.groupRooms() {
 			all = append(all, p.list(room))
 		}
-		if r.includes(Move) {
+		if r.includes(schedule.Move) {
 			all = append(all, p.list(sideRoom))
 		}
-		if r.includes(ClaimPIN) || r.includes(RevokeKey) {
+		if r.includes(schedule.ClaimPIN) || r.includes(schedule.RevokeKey) {
 			all = append(all, p.entries(history.Stored))
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"maille/bench/robustness/history"
 	"maille/bench/robustness/readback"
+	"maille/bench/robustness/schedule"
 	"maille/node/auth"
 	"maille/node/config"
 	"maille/proto/livekit"
@@ -40,28 +41,28 @@ func newRecordingRun(ctx context.Context, base *run) *recordingRun {
 }
 
 func (r *recordingRun) configure(cfg *config.Config) {
-	if r.setting(Storage).Target == DefaultBucket {
+	if r.Setting(schedule.Storage).Target == schedule.DefaultBucket {
 		cfg.Record.S3 = bucketConfig
 	}
-	if r.includes(Line) {
+	if r.includes(schedule.Line) {
 		cfg.SIP.Port, cfg.SIP.Trunks = 5060, lineTrunks
 	}
-	if r.includes(Transcribe) {
+	if r.includes(schedule.Transcribe) {
 		cfg.Transcribe.URL, cfg.Webhook.Events = speechURL, []string{"room_finished", "transcript_ready"}
 	}
 }
 
 // emptyRoom lets a user visit a room alone, and kills the user's node around the departure.
-func (r *recordingRun) emptyRoom(s Step) {
+func (r *recordingRun) emptyRoom(s schedule.Step) {
 	random := r.random(s)
 	claims := &auth.Claims{Identity: newcomer, Video: &auth.Grants{RoomJoin: true, Room: sideRoom}}
-	r.open(newcomer, Regions[random.IntN(len(Regions))], newcomer, token(claims))
+	r.open(newcomer, schedule.Regions[random.IntN(len(schedule.Regions))], newcomer, token(claims))
 	time.Sleep(time.Duration(2+random.IntN(6)) * time.Second)
 	v, _ := r.view(newcomer)
 	r.after(time.Second, r.page(newcomer).Leave)
 	time.Sleep(time.Second + must(time.ParseDuration(s.Arg)) + quietDelay)
 	r.count("faults: around the last departure")
-	r.inject(Step{Op: Op(s.Target), Target: v.Node, For: s.For})
+	r.inject(schedule.Step{Op: schedule.Op(s.Target), Target: v.Node, For: s.For})
 	r.steps.Wait()
 }
 
@@ -76,14 +77,14 @@ func (r *recordingRun) settleFiles() history.Report {
 	for _, p := range r.pages {
 		p.Leave()
 	}
-	if r.includes(EmptyRoom) {
-		r.emptyRoom(r.setting(EmptyRoom))
+	if r.includes(schedule.EmptyRoom) {
+		r.emptyRoom(r.Setting(schedule.EmptyRoom))
 	}
 	var healed history.Time
 	r.locked(func() { healed = history.Healed(r.events) })
 	time.Sleep((healed + history.RegistrationTimeout - r.now()).Duration())
 	for deadline := time.Now().Add(settleTimeout); ; time.Sleep(r.Quiet) {
-		if r.includes(Line) {
+		if r.includes(schedule.Line) {
 			r.registrar.observe()
 		}
 		var report history.Report
@@ -94,7 +95,7 @@ func (r *recordingRun) settleFiles() history.Report {
 		for _, rec := range r.recordings {
 			r.checkRecording(rec, &report)
 		}
-		if r.includes(Transcribe) {
+		if r.includes(schedule.Transcribe) {
 			r.checkTranscript(&report)
 		}
 		if len(report.Violations) > 0 && time.Now().Before(deadline) {
@@ -117,7 +118,7 @@ func (r *recordingRun) checkRecording(rec *recording, report *history.Report) {
 	rec.skew = r.skewOf(started - rec.asked)
 	observed := readback.Recording{
 		Name: string(rec.op), Info: info, Origin: started - rec.skew, Stop: rec.stopped,
-		Delays: r.delays(), Unconditional: r.unconditional(), Files: make(map[string]readback.Media),
+		Delays: r.delays(), Unconditional: r.Unconditional(), Files: make(map[string]readback.Media),
 	}
 	r.locked(func() {
 		observed.Takeovers = slices.Clone(rec.takeovers)
@@ -165,7 +166,7 @@ func (r *recordingRun) listRecording(id string) (info *livekit.EgressInfo, err e
 // skewOf returns the error of the clock that has dated a recording, given how long after the request it seems to have
 // started. Skews are so large that only one clock puts the start near the request.
 func (r *recordingRun) skewOf(delay time.Duration) time.Duration {
-	if skew := r.setting(Skew).For; (delay - skew).Abs() < delay.Abs() {
+	if skew := r.Setting(schedule.Skew).For; (delay - skew).Abs() < delay.Abs() {
 		return skew
 	}
 	return 0
@@ -184,7 +185,7 @@ func (r *recordingRun) delays() (all readback.Delays) {
 	defer r.mu.Unlock()
 	for _, e := range r.events {
 		if e.Kind == history.Fault && e.Name != history.Harmless && e.Name != history.Skewed {
-			all.Add(e, e.Reason == string(Freeze))
+			all.Add(e, e.Reason == string(schedule.Freeze))
 		}
 	}
 	return all

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
 )
 
 const (
@@ -15,7 +16,7 @@ const (
 )
 
 // overload makes a machine's node measure a shortage of CPU, also after a restart, and records what the pages hear.
-func (r *run) overload(s Step, m *machine) {
+func (r *run) overload(s schedule.Step, m *machine) {
 	r.recordFault(s, history.Event{Name: history.Overloaded, Node: m.Name()})
 	m.overloads.Add(1)
 	r.after(s.For, func() { m.overloads.Add(-1) })

@@ -10,6 +10,7 @@ import (
 	"maille/bench/robustness/browser"
 	"maille/bench/robustness/history"
 	"maille/bench/robustness/readback"
+	"maille/bench/robustness/schedule"
 	"maille/proto/livekit"
 )
 
@@ -26,7 +27,7 @@ const (
 
 // recording is a recording that the backend has started.
 type recording struct {
-	op             Op
+	op             schedule.Op
 	id, publisher  string
 	track          string // empty if all tracks of the publisher are recorded
 	via            string // the node that was asked
@@ -48,7 +49,7 @@ type recordingRun struct {
 	sent        []sentFrame
 	transcripts []string // the location of each announced JSON file
 	// uploadFault waits for the Uploader.
-	uploadFault *Step
+	uploadFault *schedule.Step
 	counts      history.Counts
 }
 
@@ -60,35 +61,35 @@ type sentFrame struct {
 func (r *recordingRun) count(name string) { r.locked(func() { r.counts[name]++ }) }
 
 // performStep returns false if the step has nothing to do with recordings.
-func (r *recordingRun) performStep(s Step) bool {
+func (r *recordingRun) performStep(s schedule.Step) bool {
 	switch {
-	case s.Op == Storage, s.Op == Line:
+	case s.Op == schedule.Storage, s.Op == schedule.Line:
 		r.count(strings.TrimSpace(fmt.Sprintf("%s: %s %s", s.Op, s.Target, s.Arg)))
-	case s.Op == EmptyRoom: // see settleFiles
-	case s.Op == Transcribe:
+	case s.Op == schedule.EmptyRoom: // see settleFiles
+	case s.Op == schedule.Transcribe:
 		r.steps.Go(func() { r.startTranscript(s) })
-	case s.Target == LineHolder:
+	case s.Target == schedule.LineHolder:
 		if bindings := r.registrar.current(); len(bindings) > 0 {
 			s.Target = bindings[len(bindings)-1].node
 			r.count("faults: of a line holder")
 			r.inject(s)
 		}
-	case s.Op == RecordParticipant, s.Op == RecordTrack, s.Op == RecordAudio:
+	case s.Op == schedule.RecordParticipant, s.Op == schedule.RecordTrack, s.Op == schedule.RecordAudio:
 		r.steps.Go(func() { r.startRecording(s) })
-	case s.Op == StopEgress:
+	case s.Op == schedule.StopEgress:
 		r.stopRecordings()
-	case s.Op == SwitchCodec:
+	case s.Op == schedule.SwitchCodec:
 		if p := r.page(s.Target); p != nil && p.SwitchCodec() {
 			r.count("recordings: codec switches")
 		}
-	case s.Target == Recorder:
+	case s.Target == schedule.Recorder:
 		if nodes := r.firstRecorders(); len(nodes) > 0 {
 			s.Target = nodes[len(nodes)-1]
 			r.inject(s)
 		}
-	case s.Target == Uploader:
+	case s.Target == schedule.Uploader:
 		r.locked(func() { r.uploadFault = &s })
-	case s.Target == Successor:
+	case s.Target == schedule.Successor:
 		r.steps.Go(func() { r.failSuccessor(s) })
 	default:
 		return false
@@ -96,7 +97,7 @@ func (r *recordingRun) performStep(s Step) bool {
 	return true
 }
 
-func (r *recordingRun) startRecording(s Step) {
+func (r *recordingRun) startRecording(s schedule.Step) {
 	v, open := r.view(s.Target)
 	via := r.resolve(s.Arg)
 	if !open || via == nil {
@@ -105,7 +106,7 @@ func (r *recordingRun) startRecording(s Step) {
 	rec := &recording{op: s.Op, publisher: s.Target, via: via.Name(), asked: r.now().Duration()}
 	file := &livekit.EncodedFileOutput{Filepath: string(s.Op) + "/file"}
 	direct := &livekit.DirectFileOutput{Filepath: file.Filepath}
-	if c := bucketConfig; r.setting(Storage).Target == RequestBucket {
+	if c := bucketConfig; r.Setting(schedule.Storage).Target == schedule.RequestBucket {
 		to := &livekit.S3Upload{
 			Endpoint: c.Endpoint, Bucket: c.Bucket, Region: c.Region, ForcePathStyle: true,
 			AccessKey: c.AccessKey, Secret: c.Secret,
@@ -116,13 +117,13 @@ func (r *recordingRun) startRecording(s Step) {
 	var method string
 	var request proto.Message
 	switch cameras := v.Participants[0].Cameras; {
-	case s.Op == RecordParticipant:
+	case s.Op == schedule.RecordParticipant:
 		method = "StartParticipantEgress"
 		request = &livekit.ParticipantEgressRequest{RoomName: r.room, Identity: s.Target, FileOutputs: files}
-	case s.Op == RecordAudio && v.Track != "":
+	case s.Op == schedule.RecordAudio && v.Track != "":
 		method, rec.track, file.FileType = "StartTrackCompositeEgress", v.Track, livekit.EncodedFileType_OGG
 		request = &livekit.TrackCompositeEgressRequest{RoomName: r.room, AudioTrackId: rec.track, FileOutputs: files}
-	case s.Op == RecordTrack && len(cameras) > 0:
+	case s.Op == schedule.RecordTrack && len(cameras) > 0:
 		method, rec.track = "StartTrackEgress", cameras[0]
 		output := &livekit.TrackEgressRequest_File{File: direct}
 		request = &livekit.TrackEgressRequest{RoomName: r.room, TrackId: rec.track, Output: output}
@@ -166,7 +167,7 @@ func (r *recordingRun) stopRecording(rec *recording) {
 
 // configurePage makes a page report the frames that it sends, and speak if it is transcribed.
 func (r *recordingRun) configurePage(cfg *browser.Config) {
-	if r.setting(Transcribe).Target == cfg.Identity {
+	if r.Setting(schedule.Transcribe).Target == cfg.Identity {
 		cfg.Speak = speak
 	}
 	cfg.Sent = func(track string, c readback.Counter) {
@@ -203,7 +204,7 @@ func (r *recordingRun) firstRecorders() []string {
 	return nodes
 }
 
-func (r *recordingRun) failSuccessor(s Step) {
+func (r *recordingRun) failSuccessor(s schedule.Step) {
 	const pollInterval = 20 * time.Millisecond
 	before := len(r.firstRecorders())
 	for start := time.Now(); time.Since(start) < takeoverTimeout; time.Sleep(pollInterval) {
@@ -219,7 +220,7 @@ func (r *recordingRun) failSuccessor(s Step) {
 
 // interruptUpload starts the fault that waits for an Uploader, if any. It returns how long the upload is delayed.
 func (r *recordingRun) interruptUpload(node string) time.Duration {
-	var s *Step
+	var s *schedule.Step
 	r.locked(func() {
 		s, r.uploadFault = r.uploadFault, nil
 		if s != nil {
@@ -234,7 +235,7 @@ func (r *recordingRun) interruptUpload(node string) time.Duration {
 	s.Target = node
 	r.count("faults: during an upload")
 	r.inject(*s)
-	if s.Op == Freeze {
+	if s.Op == schedule.Freeze {
 		return s.For
 	}
 	return 0
@@ -244,7 +245,7 @@ func (r *recordingRun) interruptUpload(node string) time.Duration {
 func (r *recordingRun) nodeAt(addr string) string {
 	for i := range r.Nodes {
 		if strings.HasPrefix(addr, nodeIP(i)+":") {
-			return NodeName(i)
+			return schedule.NodeName(i)
 		}
 	}
 	return addr

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
 	"maille/node/config"
 )
 
@@ -36,8 +37,8 @@ type binding struct {
 }
 
 func startRegistrar(r *recordingRun) *registrar {
-	g := &registrar{run: r, newestOnly: r.setting(Line).Target == NewestContact}
-	socket := must(r.net.Host("registrar", Regions[0], registrarIP).ListenPacket("udp", ":5060"))
+	g := &registrar{run: r, newestOnly: r.Setting(schedule.Line).Target == schedule.NewestContact}
+	socket := must(r.net.Host("registrar", schedule.Regions[0], registrarIP).ListenPacket("udp", ":5060"))
 	r.cleanups.Go(func() {
 		for buf := make([]byte, 4096); ; {
 			n, from, err := socket.ReadFrom(buf)

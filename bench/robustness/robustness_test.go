@@ -13,6 +13,7 @@ import (
 
 	"maille/bench/fasttest"
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
 )
 
 var (
@@ -25,7 +26,7 @@ var (
 
 // job is a schedule to run, and the arguments that select it.
 type job struct {
-	Schedule
+	schedule.Schedule
 	name, args string
 }
 
@@ -38,15 +39,14 @@ func TestSeeds(t *testing.T) {
 		}
 		for seed := first; seed <= max(first, last); seed++ {
 			jobs = append(jobs, job{
-				Generate(seed), fmt.Sprint("seed-", seed),
-				fmt.Sprint("-run TestSeeds -seeds ", seed),
+				schedule.Generate(seed), fmt.Sprint("seed-", seed), fmt.Sprint("-run TestSeeds -seeds ", seed),
 			})
 		}
 	}
 	opensFiles := func(j job) bool { return j.OpensFiles() }
 	runRecordingSeeds(t, slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return !opensFiles(j) }))
 	jobs = slices.DeleteFunc(jobs, opensFiles)
-	degraded := func(j job) bool { return j.Seed >= FirstDegradedSeed }
+	degraded := func(j job) bool { return j.Seed >= schedule.FirstDegradedSeed }
 	runSeeds(t, slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return !degraded(j) }), exemptInSeeds,
 		"connected: checked", "diagnosis: checked")
 	jobs = slices.DeleteFunc(jobs, degraded)
@@ -113,7 +113,7 @@ func TestSchedules(t *testing.T) {
 	}
 	var jobs []job
 	for _, file := range must(filepath.Glob(*schedules)) {
-		s := must(ParseSchedule(string(must(os.ReadFile(file)))))
+		s := must(schedule.Parse(string(must(os.ReadFile(file)))))
 		jobs = append(jobs, job{s, strings.TrimSuffix(filepath.Base(file), ".txt"), "-run TestSchedules -schedules " + file})
 	}
 	if len(jobs) == 0 {
@@ -189,7 +189,7 @@ func explain(j job, violations []history.Violation, log []byte, shrink bool) str
 		fmt.Fprintf(&b, "\n%s: %v", j.name, v)
 	}
 	if shrink {
-		j.Schedule = Shrink(j.Schedule, func(s Schedule) bool {
+		j.Schedule = schedule.Shrink(j.Schedule, func(s schedule.Schedule) bool {
 			report, shorterLog := execute(s, *out != "")
 			fails := slices.ContainsFunc(report.Violations, func(v history.Violation) bool { return v.Invariant == violations[0].Invariant })
 			if fails {

@@ -14,6 +14,7 @@ import (
 
 	"maille/bench/robustness/browser"
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
 	"maille/bench/sim"
 	"maille/mesh/identity"
 )
@@ -23,7 +24,7 @@ const resolution = 5 * time.Millisecond
 
 // run is one execution of a schedule.
 type run struct {
-	Schedule
+	schedule.Schedule
 	dir     string
 	log     io.Writer // nil disables logging
 	net     *sim.Network
@@ -51,18 +52,18 @@ type run struct {
 
 // Run executes a schedule and checks its history. It must be called in a synctest bubble. The nodes keep their data in
 // dir. log receives the history, the signalling messages and the nodes' logs, and may be nil.
-func Run(s Schedule, dir string, log io.Writer) history.Report {
+func Run(s schedule.Schedule, dir string, log io.Writer) history.Report {
 	r := &run{
 		Schedule: s, room: mainRoom, dir: dir, log: log, net: sim.New(s.Seed), ca: must(identity.NewCA(clusterName, 0)),
 		users: make(map[string]*user), cuts: make(map[[2]string]int),
 	}
 	r.net.Resolution(resolution)
-	for i, a := range Regions {
-		for _, b := range Regions[:i] {
+	for i, a := range schedule.Regions {
+		for _, b := range schedule.Regions[:i] {
 			r.net.Path(a, b, sim.Path{Delay: s.Latency})
 		}
 	}
-	r.backend = r.net.Host("backend", Regions[0], "10.2.0.1")
+	r.backend = r.net.Host("backend", schedule.Regions[0], "10.2.0.1")
 	r.serve(r.backend, ":80", http.HandlerFunc(r.receiveWebhook))
 	ctx, cancel := context.WithCancel(context.Background())
 	settle := r.settle
@@ -106,7 +107,7 @@ func Run(s Schedule, dir string, log io.Writer) history.Report {
 }
 
 // perform starts a step. It returns false if the step is unknown.
-func (r *run) perform(s Step) bool {
+func (r *run) perform(s schedule.Step) bool {
 	return r.OpensFiles() && r.files.performStep(s) ||
 		r.act(s) || r.moderate(s) || r.callAPI(s) || r.degrade(s) || r.inject(s)
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
 	"maille/node/egress/storage"
 	"maille/node/files"
 	adminpb "maille/proto/admin"
@@ -57,8 +58,8 @@ func (r *run) createMeeting() {
 	m := must(r.running()[0].node.Admin().CreateMeeting(context.Background(), new(adminpb.CreateMeetingRequest)))
 	link, hostKey, _ := strings.Cut(m.HostLink, "#host=")
 	r.room, r.meeting = m.Room, meeting{m.Id, path.Base(link), hostKey}
-	r.request(r.running()[0].Name(), Host, "PATCH", object{"attendance": true})
-	r.request(r.running()[0].Name(), Host, "POST chat/history", object{"on": true})
+	r.request(r.running()[0].Name(), schedule.Host, "PATCH", object{"attendance": true})
+	r.request(r.running()[0].Name(), schedule.Host, "POST chat/history", object{"on": true})
 	time.Sleep(time.Second) // for replication
 }
 
@@ -73,7 +74,7 @@ func (r *run) requestWithPass(node, user, pass, request string, body object) (ou
 	url := fmt.Sprintf("http://%s:7880/m/api/meetings/%s", node, path.Join(r.meeting.id, route))
 	req := must(http.NewRequest(method, url, bytes.NewReader(must(json.Marshal(body)))))
 	req.AddCookie(&http.Cookie{Name: "maille-browser", Value: user})
-	if user == Host || user == newcomer || isTypist(user) { // these must get past a lock
+	if user == schedule.Host || user == newcomer || isTypist(user) { // these must get past a lock
 		req.AddCookie(&http.Cookie{Name: "maille-host", Value: r.meeting.hostKey})
 	}
 	if pass != "" {
@@ -98,9 +99,9 @@ func (r *run) enter(user, region string) (identity, token string) {
 			return answer.Identity, answer.Token
 		case answer.Reason == "approval":
 			node := r.balance(nodes, "").Name()
-			for _, w := range r.request(node, Host, "GET state", nil).Waiting {
+			for _, w := range r.request(node, schedule.Host, "GET state", nil).Waiting {
 				if w.Name == user {
-					r.request(node, Host, "POST admit", object{"ids": []string{w.ID}})
+					r.request(node, schedule.Host, "POST admit", object{"ids": []string{w.ID}})
 				}
 			}
 		}
@@ -110,37 +111,40 @@ func (r *run) enter(user, region string) (identity, token string) {
 }
 
 // moderate starts an action of the host. It returns false if the step is not one.
-func (r *run) moderate(s Step) bool {
+func (r *run) moderate(s schedule.Step) bool {
 	if !r.UsesService() {
 		return false
 	}
 	v, _ := r.view(s.Target)
 	e := history.Event{Kind: history.Call, Since: r.now(), Node: r.balance(r.random(s), "").Name(), Room: r.room}
-	on := !slices.Contains([]Op{StopRecording, StopTranscript, StopWebinar, Unshare, ForbidPrivateChat}, s.Op)
+	on := !slices.Contains([]schedule.Op{
+		schedule.StopRecording, schedule.StopTranscript, schedule.StopWebinar, schedule.Unshare,
+		schedule.ForbidPrivateChat,
+	}, s.Op)
 	route := ""
 	switch s.Op {
-	case HostMute:
+	case schedule.HostMute:
 		if v.Track == "" {
 			return true
 		}
 		route, e.Name, e.Identity, e.Sid, e.Track = "mute", "MutePublishedTrack", v.Identity, v.Sid, v.Track
-	case Remove:
+	case schedule.Remove:
 		route, e.Name, e.Identity, e.Sid = "remove", "RemoveParticipant", v.Identity, v.Sid
-	case Lock:
+	case schedule.Lock:
 		route, e.Key = "lock", history.Locked
-	case Record:
+	case schedule.Record:
 		route, e.Key = "recording/start", history.Recording
-	case StopRecording:
+	case schedule.StopRecording:
 		route, e.Key = "recording/stop", history.Recording
-	case Transcribe, StopTranscript:
+	case schedule.Transcribe, schedule.StopTranscript:
 		route, e.Key = "transcription", history.Transcript
-	case Webinar, StopWebinar:
+	case schedule.Webinar, schedule.StopWebinar:
 		route, e.Key = "webinar", history.Webinar
-	case AllowPrivateChat, ForbidPrivateChat:
+	case schedule.AllowPrivateChat, schedule.ForbidPrivateChat:
 		route, e.Key = "chat/private", history.PrivateChat
-	case Share, Unshare:
+	case schedule.Share, schedule.Unshare:
 		e.Key = history.Shared
-	case KeepMessage:
+	case schedule.KeepMessage:
 		r.steps.Go(func() { r.writeChat(s) })
 		return true
 	default:
@@ -154,7 +158,7 @@ func (r *run) moderate(s Step) bool {
 			e.Error = r.share(e.Node, on)
 		} else {
 			body := object{"identity": v.Identity, "on": on, "transcript": true}
-			e.Error = r.request(e.Node, Host, "POST "+route, body).Code
+			e.Error = r.request(e.Node, schedule.Host, "POST "+route, body).Code
 		}
 		r.record(e)
 	})
@@ -163,18 +167,18 @@ func (r *run) moderate(s Step) bool {
 
 // share creates or revokes a link to one of the files that a node lists, and returns the code of a failure.
 func (r *run) share(node string, on bool) string {
-	switch listing := r.request(node, Host, "GET files", nil); {
+	switch listing := r.request(node, schedule.Host, "GET files", nil); {
 	case on && len(listing.Items) > 0:
-		return r.request(node, Host, "POST shares", object{"items": []string{listing.Items[0].ID}}).Code
+		return r.request(node, schedule.Host, "POST shares", object{"items": []string{listing.Items[0].ID}}).Code
 	case !on && len(listing.Shares) > 0:
-		return r.request(node, Host, "DELETE shares/"+listing.Shares[0].ID, nil).Code
+		return r.request(node, schedule.Host, "DELETE shares/"+listing.Shares[0].ID, nil).Code
 	}
 	return "nothing is listed"
 }
 
 // observeService returns what a node tells the host, the guests and a stranger.
 func (r *run) observeService(node string) history.Event {
-	ask := func(route string) reply { return r.request(node, Host, "GET "+route, nil) }
+	ask := func(route string) reply { return r.request(node, schedule.Host, "GET "+route, nil) }
 	verdict := func(user string) string {
 		answer := r.knock(node, user)
 		return cmp.Or(answer.Code, answer.Reason, "admitted")

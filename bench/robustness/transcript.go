@@ -11,13 +11,14 @@ import (
 
 	"maille/bench/robustness/history"
 	"maille/bench/robustness/readback"
+	"maille/bench/robustness/schedule"
 	"maille/proto/livekit"
 )
 
 // journalPattern matches the unfinished transcripts in a node's data directory.
 const journalPattern = "transcripts/*"
 
-func (r *recordingRun) startTranscript(s Step) {
+func (r *recordingRun) startTranscript(s schedule.Step) {
 	request := &livekit.CreateAgentDispatchRequest{
 		Room: r.room, AgentName: "multi-user-transcriber", Metadata: `{"transcript":true}`,
 	}
@@ -42,8 +43,8 @@ func (r *recordingRun) noteTranscript(info *livekit.EgressInfo) {
 
 func (r *recordingRun) checkTranscript(report *history.Report) {
 	t := readback.Transcript{
-		Start: *r.start.Load(), Skew: r.setting(Skew).For, RecordingSkew: make(map[string]time.Duration),
-		Delays: r.delays(), Unconditional: r.unconditional(), Files: make(map[string][]byte),
+		Start: *r.start.Load(), Skew: r.Setting(schedule.Skew).For, RecordingSkew: make(map[string]time.Duration),
+		Delays: r.delays(), Unconditional: r.Unconditional(), Files: make(map[string][]byte),
 	}
 	for _, rec := range r.recordings {
 		t.RecordingSkew[rec.id] = rec.skew

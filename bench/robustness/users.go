@@ -10,12 +10,13 @@ import (
 
 	"maille/bench/robustness/browser"
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
 	"maille/bench/sim"
 	"maille/node/auth"
 )
 
 const (
-	// Users join mainRoom, and Move takes them to sideRoom.
+	// Users join mainRoom, and schedule.Move takes them to sideRoom.
 	mainRoom = "main"
 	sideRoom = "side"
 	// chatInterval puts several messages into each phase of a failover.
@@ -32,38 +33,38 @@ type user struct {
 }
 
 // act performs a user's action or starts a fault of their network. It returns false if the step is neither.
-func (r *run) act(s Step) bool {
+func (r *run) act(s schedule.Step) bool {
 	onPage := func(do func(*browser.Page)) {
 		if p := r.page(s.Target); p != nil {
 			do(p)
 		}
 	}
 	switch s.Op {
-	case Join:
+	case schedule.Join:
 		r.join(s.Target, s.Arg)
-	case Reload:
+	case schedule.Reload:
 		onPage((*browser.Page).Leave)
 		r.join(s.Target, s.Arg)
-	case Leave:
+	case schedule.Leave:
 		onPage((*browser.Page).Leave)
-	case Vanish:
+	case schedule.Vanish:
 		onPage((*browser.Page).Vanish)
-	case Publish:
+	case schedule.Publish:
 		onPage((*browser.Page).Publish)
-	case Unpublish:
+	case schedule.Unpublish:
 		onPage((*browser.Page).Unpublish)
-	case Camera:
+	case schedule.Camera:
 		onPage((*browser.Page).ToggleCamera)
-	case Mute, Unmute:
-		onPage(func(p *browser.Page) { p.SetMuted(s.Op == Mute) })
-	case Chat:
+	case schedule.Mute, schedule.Unmute:
+		onPage(func(p *browser.Page) { p.SetMuted(s.Op == schedule.Mute) })
+	case schedule.Chat:
 		r.steps.Go(func() {
 			for range s.For / chatInterval {
 				onPage((*browser.Page).Chat)
 				time.Sleep(chatInterval)
 			}
 		})
-	case CutSocket, StallSocket, Offline:
+	case schedule.CutSocket, schedule.StallSocket, schedule.Offline:
 		onPage(func(p *browser.Page) { r.disconnect(s, p) })
 	default:
 		return false
@@ -71,21 +72,21 @@ func (r *run) act(s Step) bool {
 	return true
 }
 
-func (r *run) disconnect(s Step, p *browser.Page) {
+func (r *run) disconnect(s schedule.Step, p *browser.Page) {
 	var u *user
 	r.locked(func() { u = r.users[s.Target] })
 	effect, hosts := history.Harmless, []*sim.Host{u.signalling}
 	switch s.Op {
-	case CutSocket:
+	case schedule.CutSocket:
 		hosts = nil
 		r.locked(func() { u.refusedUntil = time.Now().Add(s.For) })
 		p.CutSocket()
-	case Offline:
+	case schedule.Offline:
 		effect, hosts = history.Offline, append(hosts, u.media)
 	}
 	r.recordFault(s, history.Event{Name: effect, Identity: u.identity})
 	for _, h := range hosts {
-		for _, region := range Regions {
+		for _, region := range schedule.Regions {
 			r.cut(h.Name(), region, s.For)
 			r.cut(region, h.Name(), s.For)
 		}
@@ -132,7 +133,7 @@ func (r *run) open(who, region, identity, token string) {
 	if u == nil {
 		network, host := len(r.users), 1
 		if r.Learns() {
-			network, host = slices.Index(Regions, region), 2*len(r.users)+1
+			network, host = slices.Index(schedule.Regions, region), 2*len(r.users)+1
 		}
 		u = &user{
 			identity:   identity,

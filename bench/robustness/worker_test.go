@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
 )
 
 var (
@@ -25,7 +26,7 @@ var (
 
 // hangTimeout returns the real time after which a worker counts as hung. A minute of virtual time takes a few seconds
 // on a busy machine.
-func hangTimeout(s Schedule) time.Duration {
+func hangTimeout(s schedule.Schedule) time.Duration {
 	var longest time.Duration
 	for _, step := range s.Steps {
 		longest = max(longest, step.For)
@@ -34,7 +35,7 @@ func hangTimeout(s Schedule) time.Duration {
 }
 
 // execute runs a schedule in its own process, so that a panic or a deadlock fails only that run.
-func execute(s Schedule, logging bool) (report history.Report, log []byte) {
+func execute(s schedule.Schedule, logging bool) (report history.Report, log []byte) {
 	dir, err := os.MkdirTemp("/dev/shm", "robustness") // in memory, where fsync costs nothing
 	if err != nil {
 		dir = must(os.MkdirTemp("", "robustness"))
@@ -73,7 +74,7 @@ func TestWorker(t *testing.T) {
 	if *workerDir == "" {
 		t.Skip("runs only as a child process")
 	}
-	s := must(ParseSchedule(string(must(io.ReadAll(os.Stdin)))))
+	s := must(schedule.Parse(string(must(io.ReadAll(os.Stdin)))))
 	var log io.Writer
 	if *workerLog {
 		log = os.Stderr

@@ -1,4 +1,5 @@
-package robustness
+// Package schedule generates, prints, parses and shrinks the steps of a simulated run. It does no I/O.
+package schedule
 
 import (
 	"cmp"
@@ -7,8 +8,6 @@ import (
 	"strings"
 	"time"
 )
-
-// The schedule*.go files generate, print, parse and shrink the steps of a simulated run. They do no I/O.
 
 // Op is what a step does. A step that does not apply when its time comes is skipped, so every subset of a schedule is
 // a schedule.
@@ -111,8 +110,8 @@ func (d duration) Scan(state fmt.ScanState, _ rune) error {
 	return err
 }
 
-// ParseSchedule reads a schedule. Lines that start with # are comments.
-func ParseSchedule(text string) (s Schedule, err error) {
+// Parse reads a schedule. Lines that start with # are comments.
+func Parse(text string) (s Schedule, err error) {
 	for line := range strings.Lines(text) {
 		switch line = strings.TrimSpace(line); {
 		case line == "" || line[0] == '#':

@@ -1,4 +1,4 @@
-package robustness
+package schedule
 
 import (
 	"slices"
@@ -70,28 +70,29 @@ const (
 	Uploader = "uploader"
 )
 
-// setting returns the step with an Op that applies throughout the run.
-func (s Schedule) setting(op Op) Step {
+// Setting returns the step with an Op that applies throughout the run.
+func (s Schedule) Setting(op Op) Step {
 	if i := slices.IndexFunc(s.Steps, func(step Step) bool { return step.Op == op }); i >= 0 {
 		return s.Steps[i]
 	}
 	return Step{}
 }
 
-func (s Schedule) usesBucket() bool {
-	kind := s.setting(Storage).Target
+// UsesBucket reports whether recordings go to a bucket.
+func (s Schedule) UsesBucket() bool {
+	kind := s.Setting(Storage).Target
 	return kind == RequestBucket || kind == DefaultBucket
 }
 
-// unconditional reports whether the storage accepts every upload, however late.
-func (s Schedule) unconditional() bool { return s.usesBucket() && s.setting(Storage).Arg != Honours }
+// Unconditional reports whether the storage accepts every upload, however late.
+func (s Schedule) Unconditional() bool { return s.UsesBucket() && s.Setting(Storage).Arg != Honours }
 
 // recorded returns a meeting with one or two recordings, whose node fails.
 func (g *generator) recorded() Schedule {
 	g.Nodes, g.Quiet = pick(g, 1, 3, 3, 3, 3, 3, 3, 3), 5*time.Second
 	g.Latency = pick[time.Duration](g, 5, 10, 30) * time.Millisecond
 	g.add(Step{Op: Storage, Target: pick(g, OwnDisk, SharedDisk, RequestBucket, DefaultBucket, RequestBucket)})
-	if g.usesBucket() {
+	if g.UsesBucket() {
 		g.Steps[0].Arg = pick(g, Honours, Ignores, Refuses)
 	}
 	if g.oneIn(3) {
@@ -153,7 +154,7 @@ func (g *generator) recordingFaults(at time.Duration) (stop time.Duration) {
 	if g.Nodes > 1 {
 		faults = append(faults, Partition, Partition, Partition)
 	}
-	if g.usesBucket() {
+	if g.UsesBucket() {
 		faults = append(faults, BucketOutage)
 	}
 	fault := Step{At: at, Op: pick(g, faults...), Target: Recorder, For: g.between(1000, 15_000)}
@@ -168,7 +169,7 @@ func (g *generator) recordingFaults(at time.Duration) (stop time.Duration) {
 	if g.oneIn(3) {
 		stop = at + g.between(0, int(fault.For.Milliseconds()))
 	}
-	if g.usesBucket() && g.oneIn(5) { // the node fails with chunks that only its disk has
+	if g.UsesBucket() && g.oneIn(5) { // the node fails with chunks that only its disk has
 		from := max(at-g.between(0, 8000), 4*time.Second)
 		g.add(Step{At: from, Op: BucketOutage, Target: Recorder, For: g.between(5000, 20_000)})
 	}
@@ -176,7 +177,7 @@ func (g *generator) recordingFaults(at time.Duration) (stop time.Duration) {
 		delay := pick(g, 0, g.between(0, 1000), g.between(1000, 7000)).String()
 		g.add(Step{At: at, Op: pick(g, faults...), Target: Successor, Arg: delay, For: g.between(1000, 15_000)})
 	}
-	if g.usesBucket() && g.oneIn(3) {
+	if g.UsesBucket() && g.oneIn(3) {
 		op := pick(g, Freeze, Freeze, Freeze, Kill, PowerOff)
 		g.add(Step{At: pick(g, at, stop), Op: op, Target: Uploader, For: g.between(4000, 25_000)})
 	}

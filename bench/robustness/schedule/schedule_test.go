@@ -1,4 +1,4 @@
-package robustness
+package schedule
 
 import (
 	"reflect"
@@ -9,12 +9,12 @@ import (
 func TestPrintedScheduleParsesToTheSameSeed(t *testing.T) {
 	for i := range uint64(200) {
 		seed := i/2 + i%2*FirstRecordingSeed
-		got, err := ParseSchedule("# comment\n" + Generate(seed).String())
+		got, err := Parse("# comment\n" + Generate(seed).String())
 		if want := Generate(seed); err != nil || !reflect.DeepEqual(got, want) {
 			t.Fatalf("got %v, %v, want %v", got, err, want)
 		}
 	}
-	if _, err := ParseSchedule(Generate(1).String() + "soon kill n1 - 1s"); err == nil {
+	if _, err := Parse(Generate(1).String() + "soon kill n1 - 1s"); err == nil {
 		t.Error("a step without a time was accepted")
 	}
 }
