@@ -61,35 +61,34 @@ var clockCalls = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc"
 
 // pure lists the directories of packages that must take the current time as an argument.
 var pure = []string{
-	"relay/packet", "relay/codec", "relay/rewrite", "relay/layer", "relay/audio", "relay/bwe",
-	"relay/twcc", "relay/allocate",
-	"relay/wire", "relay/backoff", "relay/leaky", "placement/policy", "placement/state", "mesh/view", "node/agent/jobplan", "node/config/migrate", "node/sip/dsp", "bench/load/netpath",
-	"relay/link/fec", "node/quality/sessions/part", "node/egress/plan", "node/egress/statemachine",
-	"node/egress/timeline", "node/meet/names", "node/meet/council/procedure", "node/meet/council/decisionrecord",
-	"bench/load/script", "bench/load/ledger",
+	"bench/load/ledger", "bench/load/netpath", "bench/load/script", "bench/robustness/schedule", "bench/speech/score",
+	"mesh/view",
+	"node/agent/jobplan",
+	"node/config/migrate", "node/config/migrate/yamltree",
+	"node/egress/graphics", "node/egress/plan", "node/egress/statemachine", "node/egress/timeline",
+	"node/ingress/mp4", "node/ingress/pace", "node/ingress/ts",
+	"node/meet/council/decisionrecord", "node/meet/council/procedure", "node/meet/names",
+	"node/quality/sessions/part",
+	"node/sip/dsp", "node/sip/number",
+	"node/steering/nearest/estimate",
+	"placement/policy", "placement/state",
+	"relay/allocate", "relay/audio", "relay/backoff", "relay/bwe", "relay/codec", "relay/layer", "relay/leaky",
+	"relay/link/fec", "relay/packet", "relay/rewrite", "relay/ring", "relay/twcc", "relay/wire",
 }
 
-// pureFiles lists such files in other packages.
-var pureFiles = []string{
-	"relay/track/ring.go", "node/rtc/playoutdelay.go", "node/steering/nearest/choose.go",
-	"node/steering/nearest/distance.go", "node/steering/nearest/evidence.go", "node/steering/nearest/explore.go",
-	"node/steering/nearest/network.go",
-}
-
-// isPure reports whether a file must take the current time as an argument.
-func isPure(file string) bool {
-	if slices.Contains(pureFiles, file) {
-		return true
+// isPure reports whether the package in dir must take the current time as an argument.
+func isPure(dir string) bool {
+	if strings.HasPrefix(dir, "node/rtc/") {
+		return dir != "node/rtc/rtpio" && dir != "node/rtc/icelite"
 	}
-	dir := path.Dir(file)
-	return slices.Contains(pure, dir) || strings.HasPrefix(dir, "node/room/") || strings.HasPrefix(dir, "node/rtc/") && dir != "node/rtc/rtpio" && dir != "node/rtc/icelite"
+	return strings.HasPrefix(dir, "node/room/") || slices.Contains(pure, dir)
 }
 
 // Clocks reports pure packages that read the clock.
 func Clocks(files []Source) ([]string, error) {
 	var out []string
 	for _, f := range files {
-		if path.Ext(f.Path) != ".go" || f.Generated() || strings.HasSuffix(f.Path, "_test.go") || !isPure(f.Path) {
+		if !isProductionGo(f) || !isPure(path.Dir(f.Path)) {
 			continue
 		}
 		found, err := uses(f, "time", func(name string) bool { return slices.Contains(clockCalls, name) })
