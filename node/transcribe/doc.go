@@ -9,7 +9,8 @@
 //  3. microphone.go: microphone.read cuts a track into utterances with package segment, which only decodes possible speech.
 //  4. batch.go decides which utterances of the queue (queue.go) are next, at the server's pace (pace.go).
 //     recognizer.go sends them to the speech server (package asr) with a prompt (prompt.go),
-//     without the voices of neighbours (overlap.go) and in its speaker's language (speaker.go). preview.go sends it earlier.
+//     without the voices of neighbours (overlap.go, package crosstalk) and in its speaker's language (speaker.go).
+//     preview.go sends it earlier.
 //  5. subtitle.go sends the text to the room. health.go tells participants and operators when the server fails.
 //
 // # From subtitle to transcript

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"maille/node/transcribe/asr"
+	"maille/node/transcribe/crosstalk"
 )
 
 // maxOverlaps limits the simultaneous utterances that one may be a copy of. Later ones are ignored.
@@ -17,8 +18,8 @@ type sound struct {
 	audio asr.Audio
 }
 
-func (s *sound) clip() microphoneClip {
-	return microphoneClip{Start: s.start, PCM: s.audio.Samples()}
+func (s *sound) clip() crosstalk.Clip {
+	return crosstalk.Clip{Start: s.start, PCM: s.audio.Samples()}
 }
 
 // overlaps holds what other microphones picked up during an utterance.
@@ -35,7 +36,7 @@ func (o *overlaps) add(s *sound) {
 	}
 }
 
-func (o *overlaps) clips() (clips []microphoneClip) {
+func (o *overlaps) clips() (clips []crosstalk.Clip) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, s := range o.sounds {
@@ -59,5 +60,5 @@ func (n *session) endOverlaps(u *utterance) {
 
 // ownSpeech returns the audio so far without the voices of neighbours, or nil if it contains nothing else.
 func (u *utterance) ownSpeech() []int16 {
-	return removeCrosstalk(u.clip(), u.overlaps.clips(), u.session.recognizer.client.SampleRate())
+	return crosstalk.Remove(u.clip(), u.overlaps.clips(), u.session.recognizer.client.SampleRate())
 }

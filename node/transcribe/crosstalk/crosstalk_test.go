@@ -1,4 +1,4 @@
-package transcribe
+package crosstalk
 
 import (
 	"math"
@@ -12,9 +12,9 @@ import (
 	"maille/node/sip/prompts"
 )
 
-const fixtureRate = dsp.Rate
+const rate = dsp.Rate
 
-func fixtureSentence(t *testing.T, language string) []int16 {
+func sentence(t *testing.T, language string) []int16 {
 	clips, _, err := prompts.Load(language, "")
 	if err != nil {
 		t.Fatal(err)
@@ -28,18 +28,18 @@ func overheard(pcm []int16) []int16 {
 	for i := range out {
 		v := 20 * random.NormFloat64()
 		for _, path := range [][2]float64{{0.010, 0.16}, {0.033, 0.06}, {0.051, -0.05}, {0.087, 0.03}} {
-			v += path[1] * float64(pcm[max(0, i-int(path[0]*fixtureRate))])
+			v += path[1] * float64(pcm[max(0, i-int(path[0]*rate))])
 		}
 		out[i] = int16(v)
 	}
 	return out
 }
 
-func fixtureWord(pitch float64) []int16 {
-	pcm, phase := make([]int16, fixtureRate*4/10), 0.0
+func word(pitch float64) []int16 {
+	pcm, phase := make([]int16, rate*4/10), 0.0
 	for i := range pcm {
 		progress := float64(i) / float64(len(pcm))
-		phase += 2 * math.Pi * pitch * (1 - 0.2*progress) / fixtureRate
+		phase += 2 * math.Pi * pitch * (1 - 0.2*progress) / rate
 		for harmonic := 1.0; harmonic <= 12; harmonic++ {
 			pcm[i] += int16(5000 * math.Sin(math.Pi*progress) * math.Sin(harmonic*phase) / harmonic)
 		}
@@ -49,21 +49,21 @@ func fixtureWord(pitch float64) []int16 {
 
 func TestRemove(t *testing.T) {
 	fasttest.SkipShortUnlessFull(t)
-	english, french := fixtureSentence(t, "en"), fixtureSentence(t, "fr")
+	english, french := sentence(t, "en"), sentence(t, "fr")
 	for name, c := range map[string]struct {
 		own, other []int16
 		removed    bool
 	}{
 		"a copy":                   {overheard(english), english, true},
-		"a copy of one word":       {overheard(fixtureWord(140)), fixtureWord(140), true},
+		"a copy of one word":       {overheard(word(140)), word(140), true},
 		"the original":             {english, overheard(english), false},
 		"equally loud":             {english, english, false},
 		"another, quieter speaker": {overheard(french), english, false},
-		"the same word together":   {overheard(fixtureWord(170)), fixtureWord(140), false},
+		"the same word together":   {overheard(word(170)), word(140), false},
 		"no audio yet":             {english, nil, false},
 	} {
-		got := removeCrosstalk(microphoneClip{time.UnixMilli(130), c.own},
-			[]microphoneClip{{time.UnixMilli(0), c.other}}, fixtureRate)
+		got := Remove(Clip{time.UnixMilli(130), c.own},
+			[]Clip{{time.UnixMilli(0), c.other}}, rate)
 		if c.removed && got != nil || !c.removed && !slices.Equal(got, c.own) {
 			t.Errorf("%s: want removed = %t", name, c.removed)
 		}
@@ -71,10 +71,10 @@ func TestRemove(t *testing.T) {
 }
 
 func TestReplyRemains(t *testing.T) {
-	question, reply := fixtureSentence(t, "en"), fixtureWord(120)
-	got := removeCrosstalk(microphoneClip{PCM: slices.Concat(overheard(question), reply)},
-		[]microphoneClip{{PCM: question}}, fixtureRate)
-	if got == nil || slices.Max(got[:len(question)-fixtureRate/2]) != 0 || !slices.Equal(got[len(question):], reply) {
+	question, reply := sentence(t, "en"), word(120)
+	got := Remove(Clip{PCM: slices.Concat(overheard(question), reply)},
+		[]Clip{{PCM: question}}, rate)
+	if got == nil || slices.Max(got[:len(question)-rate/2]) != 0 || !slices.Equal(got[len(question):], reply) {
 		t.Error("want silence, and then the reply")
 	}
 }

@@ -1,4 +1,4 @@
-package transcribe
+package crosstalk
 
 import (
 	"math"
@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	framesPerSecond       = 50
-	spectrumFrameDuration = time.Second / framesPerSecond
-	analysisRate          = 4000
+	framesPerSecond = 50
+	frameDuration   = time.Second / framesPerSecond
+	analysisRate    = 4000
 	// fftSize (64 ms) resolves the harmonics of a deep voice.
 	fftBits = 8
 	fftSize = 1 << fftBits
@@ -19,14 +19,14 @@ const (
 	envelopeBins = 6
 )
 
-type spectrumFrame struct {
+type frame struct {
 	power float64
 	// harmonics is the log spectrum without its envelope, scaled to a length of 1.
 	harmonics [fftSize/2 - 2*envelopeBins]float32
 }
 
 // similarity is 1 for equal frames, and about 0 for unrelated ones.
-func (f *spectrumFrame) similarity(other *spectrumFrame) float64 {
+func (f *frame) similarity(other *frame) float64 {
 	var sum float32
 	for i := range f.harmonics {
 		sum += f.harmonics[i] * other.harmonics[i]
@@ -34,21 +34,21 @@ func (f *spectrumFrame) similarity(other *spectrumFrame) float64 {
 	return float64(sum)
 }
 
-func analyse(pcm []int16, rate int) []spectrumFrame {
+func analyse(pcm []int16, rate int) []frame {
 	const hop = analysisRate / framesPerSecond
 	factor := rate / analysisRate
 	samples := make([]float64, len(pcm)/factor+fftSize)
 	for i, v := range pcm { // averaging suffices, because both clips get the same aliases
 		samples[i/factor+fftSize/2] += float64(v) / float64(factor)
 	}
-	frames := make([]spectrumFrame, len(pcm)/factor/hop)
+	frames := make([]frame, len(pcm)/factor/hop)
 	for i := range frames {
 		frames[i].set(spectrum(samples[i*hop:]))
 	}
 	return frames
 }
 
-func (f *spectrumFrame) set(powers [fftSize / 2]float64) {
+func (f *frame) set(powers [fftSize / 2]float64) {
 	for _, p := range powers[envelopeBins:] {
 		f.power += p
 	}

@@ -1,4 +1,9 @@
-package transcribe
+// Package crosstalk removes a neighbour's voice from a microphone's audio, if the neighbour's own microphone has it
+// too.
+//
+// Two speakers who say the same word together have similar levels and text, but not the same pitch. The package
+// therefore compares harmonics (spectrum.go). It does no I/O.
+package crosstalk
 
 import (
 	"cmp"
@@ -6,11 +11,6 @@ import (
 	"slices"
 	"time"
 )
-
-// This file removes a neighbour's voice from a microphone's audio, if the neighbour's own microphone has it too.
-//
-// Two people who say the same word together have similar levels and text, but not the same pitch. It therefore
-// compares harmonics. It does no I/O.
 
 const (
 	// maxSources limits the clips that are compared, loudest first.
@@ -29,15 +29,15 @@ const (
 	marginFrames = 12
 )
 
-// microphoneClip is mono audio.
-type microphoneClip struct {
+// Clip is the mono audio of one microphone.
+type Clip struct {
 	Start time.Time
 	PCM   []int16
 }
 
-// removeCrosstalk returns the audio of own with silence where it only repeats one of the others, or nil if nothing else
+// Remove returns the audio of own with silence where it only repeats one of the others, or nil if nothing else
 // remains. rate is a multiple of 4,000 Hz. The clips are not modified.
-func removeCrosstalk(own microphoneClip, others []microphoneClip, rate int) []int16 {
+func Remove(own Clip, others []Clip, rate int) []int16 {
 	if len(others) == 0 {
 		return own.PCM
 	}
@@ -45,7 +45,7 @@ func removeCrosstalk(own microphoneClip, others []microphoneClip, rate int) []in
 	copied := make([]float64, len(frames)) // the power that the others explain
 	for _, other := range loudest(others) {
 		source := analyse(other.PCM, rate)
-		if m := bestMatch(frames, source, int(own.Start.Sub(other.Start)/spectrumFrameDuration)); m.confidence > 0 {
+		if m := bestMatch(frames, source, int(own.Start.Sub(other.Start)/frameDuration)); m.confidence > 0 {
 			m.predict(copied, source)
 		}
 	}
@@ -66,7 +66,7 @@ func removeCrosstalk(own microphoneClip, others []microphoneClip, rate int) []in
 	return out
 }
 
-func loudest(clips []microphoneClip) (out []microphoneClip) {
+func loudest(clips []Clip) (out []Clip) {
 	order, energy := make([]int, len(clips)), make([]int64, len(clips))
 	for i, c := range clips {
 		order[i] = i
@@ -81,14 +81,14 @@ func loudest(clips []microphoneClip) (out []microphoneClip) {
 	return out
 }
 
-// crosstalkMatch says that frame i of a clip is frame i+offset of a source, with gain times its power.
-type crosstalkMatch struct {
+// match says that frame i of a clip is frame i+offset of a source, with gain times its power.
+type match struct {
 	offset     int
 	gain       float64
 	confidence float64 // similarity beyond chance
 }
 
-func bestMatch(frames, source []spectrumFrame, expected int) (best crosstalkMatch) {
+func bestMatch(frames, source []frame, expected int) (best match) {
 	vowel := meanPower(source) / 4
 	var gains []float64
 	for offset := expected - maxLag; offset <= expected+maxLag; offset++ {
@@ -102,17 +102,17 @@ func bestMatch(frames, source []spectrumFrame, expected int) (best crosstalkMatc
 		n := float64(max(1, len(gains)))
 		if confidence := sum/n - chanceSimilarity - chanceSpread/math.Sqrt(n); confidence > best.confidence {
 			slices.Sort(gains)
-			best = crosstalkMatch{offset, gains[len(gains)/2], confidence}
+			best = match{offset, gains[len(gains)/2], confidence}
 		}
 	}
 	if best.gain*minAttenuation > 1 {
-		return crosstalkMatch{}
+		return match{}
 	}
 	return best
 }
 
 // predict raises each power to what the source would cause.
-func (m crosstalkMatch) predict(powers []float64, source []spectrumFrame) {
+func (m match) predict(powers []float64, source []frame) {
 	background := meanPower(source) / (4 * ownRatio)
 	for i := range powers {
 		peak := background
@@ -123,7 +123,7 @@ func (m crosstalkMatch) predict(powers []float64, source []spectrumFrame) {
 	}
 }
 
-func meanPower(frames []spectrumFrame) (mean float64) {
+func meanPower(frames []frame) (mean float64) {
 	for i := range frames {
 		mean += frames[i].power / float64(len(frames))
 	}
