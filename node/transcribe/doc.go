@@ -17,7 +17,7 @@
 //
 //  1. Each utterance is added to the node's journal (draft.go) when it starts, when it ends, and with its text. One
 //     that never gets text, for whatever reason, thereby becomes a marked gap. The engine's text comes from a second
-//     pass (secondpass.go), with voice prints that labelVoices turns into speakers when the files are written.
+//     pass (secondpass.go), with voice prints that package voiceprint turns into speakers when the files are written.
 //  2. replicate.go copies the journal to two nodes in the room's regions. Text never enters the store, which all regions hold.
 //  3. finish.go: replica.finish gathers the journals of an ended transcript, claims it and writes the files (package
 //     transcript). Every node keeps its journal until the files contain it, so a node that was cut off adds its part later.

@@ -13,6 +13,7 @@ import (
 	"maille/node/files"
 	"maille/node/transcribe/minutes"
 	"maille/node/transcribe/transcript"
+	"maille/node/transcribe/voiceprint"
 	filespb "maille/proto/files"
 	transcribepb "maille/proto/transcribe"
 )
@@ -183,7 +184,7 @@ func (r *replica) compose(
 			h.StartedMs = min(h.StartedMs, stored.Started.UnixMilli())
 		}
 	}
-	doc := transcript.New(h, labelVoices(utterances), recordings)
+	doc := transcript.New(h, voiceprint.Label(utterances), recordings)
 	doc.Truncated = r.journal.Full() || stored != nil && stored.Truncated
 	doc.Ended = r.service.now().Add(-time.Since(r.endedAt)).Truncate(time.Millisecond).UTC()
 	if stored != nil {

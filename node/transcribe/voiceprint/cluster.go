@@ -1,4 +1,4 @@
-package transcribe
+package voiceprint
 
 import (
 	"cmp"
@@ -15,7 +15,7 @@ const (
 	minSimilarity, maxSimilarityDrop = 0.8, 0.17
 	// priorWeight is that of about three pairs of turns. It keeps a few pairs from raising the threshold much.
 	priorWeight = 6
-	// A voice print of noiseDuration is half noise, which lowers its similarity to any other. newVoiceSample corrects
+	// A voice print of noiseDuration is half noise, which lowers its similarity to any other. newSample corrects
 	// that.
 	noiseDuration = 0.6
 	// These are added to the similarity of two turns of an utterance. The segmentation often misses a change of
@@ -30,35 +30,35 @@ const (
 	// A voice needs minVoiceShare of the speech, within these limits. Otherwise each cough of a long meeting would get
 	// one.
 	minVoiceShare, minVoiceDuration, ampleVoiceDuration = 0.02, 1, 6
-	// voiceBatchSize turns at a time are merged with the maxGroups largest groups so far, which keeps the cost linear.
-	voiceBatchSize, maxGroups = 192, 64
+	// batchSize turns at a time are merged with the maxGroups largest groups so far, which keeps the cost linear.
+	batchSize, maxGroups = 192, 64
 	// dimensions are those of the engine's two speaker encoders. A byte holds two, as signed numbers.
 	dimensions = 256 + 320
 )
 
-type voiceVector [dimensions]float64
+type vector [dimensions]float64
 
-func (v *voiceVector) dot(w *voiceVector) (sum float64) {
+func (v *vector) dot(w *vector) (sum float64) {
 	for i, x := range v {
 		sum += x * w[i]
 	}
 	return sum
 }
 
-// voiceSample is the voice print of one turn.
-type voiceSample struct {
-	sum       voiceVector // its direction, times its weight
+// sample is the voice print of one turn.
+type sample struct {
+	sum       vector // its direction, times its weight
 	weight    float64
 	utterance int
 	speaker   uint32
 }
 
-// newVoiceSample returns false for a voice print that is absent or invalid.
-func newVoiceSample(p *transcribepb.VoicePrint, utterance int) (s voiceSample, ok bool) {
+// newSample returns false for a voice print that is absent or invalid.
+func newSample(p *transcribepb.VoicePrint, utterance int) (s sample, ok bool) {
 	if len(p.GetEmbedding()) != dimensions/2 {
 		return s, false
 	}
-	s = voiceSample{weight: float64(p.DurationMs) / 1000, utterance: utterance, speaker: p.Speaker}
+	s = sample{weight: float64(p.DurationMs) / 1000, utterance: utterance, speaker: p.Speaker}
 	for i, x := range p.Embedding {
 		s.sum[2*i], s.sum[2*i+1] = float64(int8(x)>>4), float64(int8(x<<4)>>4)
 	}
@@ -69,23 +69,23 @@ func newVoiceSample(p *transcribepb.VoicePrint, utterance int) (s voiceSample, o
 	return s, scale > 0 && !math.IsInf(scale, 0)
 }
 
-// voiceGroup is the samples of one presumed voice.
-type voiceGroup struct {
-	sum     voiceVector
+// group is the samples of one presumed voice.
+type group struct {
+	sum     vector
 	weight  float64
 	members []int // indices of samples
 }
 
-// voiceClustering is average-linkage agglomerative clustering, weighted by duration.
-type voiceClustering struct {
-	samples   []voiceSample
-	groups    []*voiceGroup
+// clustering is average-linkage agglomerative clustering, weighted by duration.
+type clustering struct {
+	samples   []sample
+	groups    []*group
 	threshold float64
 }
 
 // thresholdOf returns the least mean similarity of two groups with the same voice. It depends on the microphone: in
 // clear audio, all voice prints are more alike, including those of different speakers.
-func thresholdOf(samples []voiceSample) float64 {
+func thresholdOf(samples []sample) float64 {
 	sum, weight := priorWeight*(minSimilarity+maxSimilarityDrop), float64(priorWeight)
 	for i := 1; i < len(samples); i++ {
 		a, b := &samples[i-1], &samples[i]
@@ -96,37 +96,37 @@ func thresholdOf(samples []voiceSample) float64 {
 	return max(minSimilarity, sum/weight-maxSimilarityDrop)
 }
 
-// clusterVoices returns a voice for each sample. The samples of an utterance must be adjacent.
-func clusterVoices(samples []voiceSample) []int {
-	c := voiceClustering{samples: samples, threshold: thresholdOf(samples)}
+// cluster returns a voice for each sample. The samples of an utterance must be adjacent.
+func cluster(samples []sample) []int {
+	c := clustering{samples: samples, threshold: thresholdOf(samples)}
 	var total float64
 	for i, s := range samples {
 		total += s.weight
 		if s.weight >= minPrintDuration {
-			c.groups = append(c.groups, &voiceGroup{sum: s.sum, weight: s.weight, members: []int{i}})
+			c.groups = append(c.groups, &group{sum: s.sum, weight: s.weight, members: []int{i}})
 		}
-		if len(c.groups) == maxGroups+voiceBatchSize || i == len(samples)-1 {
+		if len(c.groups) == maxGroups+batchSize || i == len(samples)-1 {
 			c.merge()
 		}
 	}
 	least := min(max(minVoiceShare*total, minVoiceDuration), ampleVoiceDuration)
-	c.groups = slices.DeleteFunc(c.groups, func(g *voiceGroup) bool { return g.weight < least })
+	c.groups = slices.DeleteFunc(c.groups, func(g *group) bool { return g.weight < least })
 	return c.assign()
 }
 
 // membership returns the index of each sample's group, or -1.
-func (c *voiceClustering) membership() []int {
+func (c *clustering) membership() []int {
 	groupOf := slices.Repeat([]int{-1}, len(c.samples))
-	for g, group := range c.groups {
-		for _, i := range group.members {
-			groupOf[i] = g
+	for a, g := range c.groups {
+		for _, i := range g.members {
+			groupOf[i] = a
 		}
 	}
 	return groupOf
 }
 
 // addHints adds what the segmentation says about sample i to its summed similarities with the groups.
-func (c *voiceClustering) addHints(sums []float64, i int, groupOf []int) {
+func (c *clustering) addHints(sums []float64, i int, groupOf []int) {
 	s := &c.samples[i]
 	for _, step := range []int{-1, 1} {
 		for j := i + step; j >= 0 && j < len(c.samples) && c.samples[j].utterance == s.utterance; j += step {
@@ -142,7 +142,7 @@ func (c *voiceClustering) addHints(sums []float64, i int, groupOf []int) {
 }
 
 // merge joins the most similar groups until none are alike, and keeps the largest.
-func (c *voiceClustering) merge() {
+func (c *clustering) merge() {
 	groupOf, sums := c.membership(), make([][]float64, len(c.groups)) // summed over all pairs of members
 	for a, g := range c.groups {
 		for _, h := range c.groups {
@@ -163,13 +163,13 @@ func (c *voiceClustering) merge() {
 			sums[other][a] = sums[a][other]
 		}
 	}
-	c.groups = slices.DeleteFunc(c.groups, func(g *voiceGroup) bool { return g == nil })
-	slices.SortStableFunc(c.groups, func(g, h *voiceGroup) int { return cmp.Compare(h.weight, g.weight) })
+	c.groups = slices.DeleteFunc(c.groups, func(g *group) bool { return g == nil })
+	slices.SortStableFunc(c.groups, func(g, h *group) int { return cmp.Compare(h.weight, g.weight) })
 	c.groups = c.groups[:min(len(c.groups), maxGroups)]
 }
 
 // closest returns the same index twice if no two groups have the same voice.
-func (c *voiceClustering) closest(sums [][]float64) (first, second int) {
+func (c *clustering) closest(sums [][]float64) (first, second int) {
 	best := c.threshold
 	for b, h := range c.groups {
 		for a, g := range c.groups[:b] {
@@ -182,7 +182,7 @@ func (c *voiceClustering) closest(sums [][]float64) (first, second int) {
 }
 
 // fits returns the mean similarity of sample i with each group, times its weight.
-func (c *voiceClustering) fits(i int, groupOf []int) []float64 {
+func (c *clustering) fits(i int, groupOf []int) []float64 {
 	s, sums := &c.samples[i], make([]float64, len(c.groups))
 	c.addHints(sums, i, groupOf)
 	if own := groupOf[i]; own >= 0 { // its similarity with itself is no evidence
@@ -195,7 +195,7 @@ func (c *voiceClustering) fits(i int, groupOf []int) []float64 {
 }
 
 // costBefore returns the cost of a change of voice between sample i and the previous one.
-func (c *voiceClustering) costBefore(i int) float64 {
+func (c *clustering) costBefore(i int) float64 {
 	switch s := &c.samples[i]; {
 	case i == 0 || c.samples[i-1].utterance != s.utterance:
 		return pauseChangeCost
@@ -207,7 +207,7 @@ func (c *voiceClustering) costBefore(i int) float64 {
 
 // assign returns the best sequence of groups (the Viterbi algorithm), so that one doubtful voice print does not split a
 // sentence.
-func (c *voiceClustering) assign() []int {
+func (c *clustering) assign() []int {
 	groupOf, voices := c.membership(), make([]int, len(c.samples))
 	if len(c.groups) == 0 {
 		return voices

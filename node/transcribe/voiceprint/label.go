@@ -1,4 +1,9 @@
-package transcribe
+// Package voiceprint tells apart the speakers who share a microphone (speaker diarization), by clustering the voice
+// prints of the speech engine.
+//
+// It runs once, when a transcript is written. It thus compares the whole meeting, whichever nodes have heard it. It
+// does no I/O.
+package voiceprint
 
 import (
 	"cmp"
@@ -10,17 +15,12 @@ import (
 	transcribepb "maille/proto/transcribe"
 )
 
-// This file tells apart the people who share a microphone, by the voice prints of the speech engine.
-//
-// It runs once, when a transcript is written. It thus compares the whole meeting, whichever nodes have heard it. It
-// does no I/O.
-
 // maxPauseMs is the longest time between two utterances during which a speaker keeps the turn.
 const maxPauseMs = 1500
 
-// labelVoices returns the utterances with voices instead of voice prints, and with one turn for consecutive ones of the
+// Label returns the utterances with voices instead of voice prints, and with one turn for consecutive ones of the
 // same voice. It does not modify its argument, and its result does not depend on the order.
-func labelVoices(utterances []*transcribepb.Utterance) (out []*transcribepb.Utterance) {
+func Label(utterances []*transcribepb.Utterance) (out []*transcribepb.Utterance) {
 	byIdentity := make(map[string][]*transcribepb.Utterance)
 	for _, u := range utterances {
 		if !lacksPrints(u) {
@@ -45,16 +45,16 @@ func lacksPrints(u *transcribepb.Utterance) bool {
 }
 
 func labelMicrophone(utterances []*transcribepb.Utterance) {
-	var samples []voiceSample
+	var samples []sample
 	var turns []*transcribepb.Turn
 	for i, u := range utterances {
 		for _, t := range u.Turns {
-			if s, ok := newVoiceSample(t.Print, i); ok {
+			if s, ok := newSample(t.Print, i); ok {
 				samples, turns = append(samples, s), append(turns, t)
 			}
 		}
 	}
-	for i, voice := range clusterVoices(samples) {
+	for i, voice := range cluster(samples) {
 		turns[i].Voice = utterances[samples[0].utterance].Id + "/" + strconv.Itoa(voice+1)
 	}
 	var last *transcribepb.Turn

@@ -1,4 +1,4 @@
-package transcribe
+package voiceprint
 
 import (
 	"fmt"
@@ -16,19 +16,19 @@ import (
 	"maille/bench/fasttest"
 )
 
-// voiceMeeting invents voice prints.
-type voiceMeeting struct {
+// meeting invents voice prints.
+type meeting struct {
 	random *rand.Rand
 	// The similarities of the voice prints of one person, and of different people.
 	same, different float64
 	utterances      []*transcribepb.Utterance
 }
 
-func newVoiceMeeting() *voiceMeeting {
-	return &voiceMeeting{random: rand.New(rand.NewPCG(1, 2)), same: 0.8, different: 0.5}
+func newMeeting() *meeting {
+	return &meeting{random: rand.New(rand.NewPCG(1, 2)), same: 0.8, different: 0.5}
 }
 
-func (m *voiceMeeting) embedding(person int) []byte {
+func (m *meeting) embedding(person int) []byte {
 	common, own := rand.New(rand.NewPCG(0, 1)), rand.New(rand.NewPCG(uint64(person), 0))
 	embedding := make([]byte, dimensions/2)
 	for i := range dimensions {
@@ -39,9 +39,9 @@ func (m *voiceMeeting) embedding(person int) []byte {
 	return embedding
 }
 
-func (m *voiceMeeting) countVoices() int {
+func (m *meeting) countVoices() int {
 	voices := make(map[string]bool)
-	for _, u := range labelVoices(m.utterances) {
+	for _, u := range Label(m.utterances) {
 		for _, turn := range u.Turns {
 			voices[turn.Voice] = true
 		}
@@ -50,7 +50,7 @@ func (m *voiceMeeting) countVoices() int {
 }
 
 // say adds an utterance with a turn of 3 s for each person. A turn's text is its person.
-func (m *voiceMeeting) say(identity string, people ...int) *transcribepb.Utterance {
+func (m *meeting) say(identity string, people ...int) *transcribepb.Utterance {
 	at := int64(len(m.utterances)) * 60_000
 	u := &transcribepb.Utterance{Id: fmt.Sprint("SG_", len(m.utterances)), Identity: identity, StartMs: at}
 	for _, person := range people {
@@ -66,15 +66,15 @@ func (m *voiceMeeting) say(identity string, people ...int) *transcribepb.Utteran
 
 func TestVoicesKeepTheirLabelsThroughALongMeeting(t *testing.T) {
 	fasttest.SkipShortUnlessFull(t)
-	m := newVoiceMeeting()
+	m := newMeeting()
 	m.say("chamber", 12, 12, 12) // only speaks at the start and the end
-	for range 3 * voiceBatchSize {
+	for range 3 * batchSize {
 		m.say("chamber", m.random.IntN(12), m.random.IntN(12))
 	}
 	m.say("chamber", 12)
 	m.say("annex", 0)
 	voices, people := make(map[string]string), make(map[string]string)
-	for _, u := range labelVoices(m.utterances) {
+	for _, u := range Label(m.utterances) {
 		for _, turn := range u.Turns {
 			person := u.Identity + strings.Fields(turn.Text)[0]
 			if voices[person] == "" && people[turn.Voice] == "" {
@@ -88,7 +88,7 @@ func TestVoicesKeepTheirLabelsThroughALongMeeting(t *testing.T) {
 }
 
 func TestOutliersOfALongMeetingGetNoVoiceOfTheirOwn(t *testing.T) {
-	m := newVoiceMeeting()
+	m := newMeeting()
 	for i := range 200 {
 		m.say("chamber", i%2)
 		if i%20 == 0 {
@@ -110,9 +110,9 @@ func TestThresholdFollowsTheMicrophone(t *testing.T) {
 		"one speaker in clear audio":    {0.95, 0.74, 1},
 		"similar voices in clear audio": {0.95, 0.74, 3},
 	} {
-		m := newVoiceMeeting()
+		m := newMeeting()
 		m.same, m.different = tt.same, tt.different
-		for i := range 2 * voiceBatchSize {
+		for i := range 2 * batchSize {
 			m.say("chamber", i%tt.people, i%tt.people)
 		}
 		if got := m.countVoices(); got != tt.people {
@@ -130,13 +130,13 @@ func TestOnlyAClearVoicePrintSplitsASentence(t *testing.T) {
 		"long":                               {1500, 1, 3},
 		"short, but the segmentation agrees": {200, 2, 3},
 	} {
-		m := newVoiceMeeting()
+		m := newMeeting()
 		p := m.say("chamber", 1, 2, 1).Turns[1].Print
 		p.DurationMs, p.Speaker = tt.durationMs, tt.speaker
 		for range 5 {
 			m.say("chamber", 1, 2)
 		}
-		if got := len(labelVoices(m.utterances)[0].Turns); got != tt.turns {
+		if got := len(Label(m.utterances)[0].Turns); got != tt.turns {
 			t.Errorf("%s: got %d turns, want %d", name, got, tt.turns)
 		}
 	}
@@ -154,25 +154,25 @@ func TestASpeakerKeepsTheTurnDuringAShortPause(t *testing.T) {
 		"another speaker": {2, noise, maxPauseMs, 0},
 		"missing speech":  {1, gap, maxPauseMs, 0},
 	} {
-		m := newVoiceMeeting()
+		m := newMeeting()
 		end := m.say("chamber", 1).Turns[0].EndMs
 		between, next := m.say("chamber"), m.say("chamber", tt.next)
 		between.State, between.StartMs = tt.between, end
 		next.StartMs, next.Turns[0].StartMs = end+tt.pauseMs, end+tt.pauseMs
-		if got := labelVoices(m.utterances)[0].Turns[0].EndMs - end; got != tt.keptMs {
+		if got := Label(m.utterances)[0].Turns[0].EndMs - end; got != tt.keptMs {
 			t.Errorf("%s: the turn has grown by %d ms, want %d", name, got, tt.keptMs)
 		}
 	}
 }
 
 func TestTurnsOfOneVoiceAreJoined(t *testing.T) {
-	m := newVoiceMeeting()
+	m := newMeeting()
 	u := m.say("chamber", 1, 1, 3, 2, 4, 2)
 	u.Turns[2].Print.Embedding = nil
 	u.Turns[4].Print, u.Turns[4].Missing = nil, true
 	m.say("chamber", 1).Turns[0].Print.Embedding = make([]byte, dimensions/2) // invalid
 	var got []string
-	for _, turn := range labelVoices(m.utterances)[0].Turns {
+	for _, turn := range Label(m.utterances)[0].Turns {
 		got = append(got, fmt.Sprintf("%d-%d %s %s", turn.StartMs/1000, turn.EndMs/1000, turn.Voice, turn.Text))
 	}
 	want := []string{"0-9 SG_0/1 1 1 3", "9-12 SG_0/2 2", "12-15  4", "15-18 SG_0/2 2"}
@@ -182,13 +182,13 @@ func TestTurnsOfOneVoiceAreJoined(t *testing.T) {
 }
 
 func TestEveryNodeGivesTheSameLabels(t *testing.T) {
-	m := newVoiceMeeting()
+	m := newMeeting()
 	for range 30 {
 		m.say("chamber", m.random.IntN(4))
 	}
-	want := labelVoices(m.utterances)
+	want := Label(m.utterances)
 	slices.Reverse(m.utterances)
-	got := labelVoices(m.utterances)
+	got := Label(m.utterances)
 	slices.Reverse(got)
 	if diff := cmp.Diff(want, got, protocmp.Transform()); diff != "" {
 		t.Error(diff)
