@@ -11,7 +11,8 @@
 //     recognizer.go sends them to the speech server (package asr) with a prompt (prompt.go),
 //     without the voices of neighbours (overlap.go, package crosstalk) and in its speaker's language (speaker.go).
 //     preview.go sends it earlier.
-//  5. subtitle.go sends the text to the room. health.go tells participants and operators when the server fails.
+//  5. subtitle.go sends the words that are stable (package agreement) to the room. health.go notifies participants and
+//     operators when the server fails.
 //
 // # From subtitle to transcript
 //

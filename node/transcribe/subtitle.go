@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"maille/node/transcribe/agreement"
 	"maille/proto/livekit"
 )
 
@@ -33,7 +34,7 @@ const phraseInterval = time.Second
 
 // phrases divides the growing text of an utterance into subtitles. A retry does not repeat them.
 type phrases struct {
-	agreedText
+	agreement.Text
 	count int       // sent so far
 	since time.Time // when the first unsent word arrived
 }

@@ -1,14 +1,13 @@
-package transcribe
+// Package agreement decides which words of a growing utterance can be shown, although they can never be taken back. It
+// commits those on which two successive transcriptions agree (the LocalAgreement policy of Liu, Spanakis and Niehues,
+// 2020). restore.go adds the shown sentences that the final transcription lacks. The package does no I/O.
+package agreement
 
 import (
 	"regexp"
 	"strings"
 	"unicode"
 )
-
-// This file decides which words of a growing utterance can be shown, although they can never be taken back. It
-// commits those on which two successive transcriptions agree (the LocalAgreement policy of Liu, Spanakis and Niehues,
-// 2020).
 
 // unspaced lists the scripts that do not separate words. Each of their characters counts as one.
 const unspaced = `\p{Han}\p{Hiragana}\p{Katakana}\p{Thai}`
@@ -18,8 +17,8 @@ var wordPattern = regexp.MustCompile(`\s*(?:[` + unspaced + `][\pM\pP]*|[^\s` + 
 
 var unspacedStart = regexp.MustCompile(`^[` + unspaced + `]`)
 
-// agreedText is one utterance. The zero value is ready to use.
-type agreedText struct {
+// Text tracks the shown words of one utterance. The zero value is ready to use.
+type Text struct {
 	committed []rune   // as returned by letters
 	shown     []string // the committed words
 	pending   []string // the rest of the previous transcription
@@ -29,7 +28,7 @@ type agreedText struct {
 
 // Propose takes a transcription of the audio so far, and returns the words to show. A word that keeps changing is shown in
 // its third form, which bounds the latency.
-func (t *agreedText) Propose(text string) string {
+func (t *Text) Propose(text string) string {
 	words, n := t.uncommitted(text), 0
 	for n < len(words)-1 && n < len(t.pending) && (n < t.overdue || letters(words[n]) == letters(t.pending[n])) {
 		n++ // never the last word, which may be cut off, and gets a full stop in any case
@@ -39,12 +38,12 @@ func (t *agreedText) Propose(text string) string {
 }
 
 // Commit takes a transcription that will not be revised, and returns the words that have not been shown.
-func (t *agreedText) Commit(text string) string { return t.commit(t.uncommitted(text)) }
+func (t *Text) Commit(text string) string { return t.commit(t.uncommitted(text)) }
 
 // Adds reports whether Commit would return anything.
-func (t *agreedText) Adds(text string) bool { return len(t.uncommitted(text)) > 0 }
+func (t *Text) Adds(text string) bool { return len(t.uncommitted(text)) > 0 }
 
-func (t *agreedText) commit(words []string) string {
+func (t *Text) commit(words []string) string {
 	text := strings.Join(words, "")
 	t.shown = append(t.shown, words...)
 	t.committed = append(t.committed, []rune(letters(text))...)
@@ -53,7 +52,7 @@ func (t *agreedText) commit(words []string) string {
 
 // uncommitted drops the prefix with the smallest edit distance to the committed text, which the server may now spell
 // differently. In doubt, it repeats a word rather than losing one.
-func (t *agreedText) uncommitted(text string) []string {
+func (t *Text) uncommitted(text string) []string {
 	words := wordPattern.FindAllString(text, -1)
 	cut, _ := closestPrefix(words, t.committed)
 	return words[cut:]

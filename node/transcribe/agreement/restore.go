@@ -1,4 +1,4 @@
-package transcribe
+package agreement
 
 import (
 	"slices"
@@ -17,7 +17,7 @@ type placedWord struct {
 
 // Restore takes the parts of the final transcription, of which there must be at least one, and puts back the passages
 // that were shown but that it lacks. A model can omit a sentence that it had recognised in less audio.
-func (t *agreedText) Restore(parts []string) []string {
+func (t *Text) Restore(parts []string) []string {
 	var final []placedWord
 	for i, part := range parts {
 		for _, word := range wordPattern.FindAllString(" "+part, -1) {

@@ -1,4 +1,4 @@
-package transcribe
+package agreement
 
 import (
 	"fmt"
@@ -27,7 +27,7 @@ func TestShownSentencesAreRestored(t *testing.T) {
 		{"nothing was shown", "", first + "|" + second, first + "|" + second},
 		{"without spaces", "我们开始会议。请坐", "请坐。", "我们开始会议。 请坐。"},
 	} {
-		var text agreedText
+		var text Text
 		text.Commit(tt.shown)
 		if got := strings.Join(text.Restore(strings.Split(tt.final, "|")), "|"); got != tt.want {
 			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
@@ -42,7 +42,7 @@ func TestFinalTextAfterTheLastPreviewIsKeptToo(t *testing.T) {
 		"Passons à la cantine, donc.": "Le but jet est vos thés ce soir. Passons à la cantine, donc.",
 		"Le budget était voté, soit.": "Le budget était voté, soit.",
 	} {
-		var text agreedText
+		var text Text
 		text.Propose(preview)
 		text.Propose(preview)
 		if got := text.Restore([]string{final}); got[0] != want {
@@ -54,7 +54,7 @@ func TestFinalTextAfterTheLastPreviewIsKeptToo(t *testing.T) {
 // Whichever sentences the final transcription omits, the result has each of them once and in order.
 func TestNoShownSentenceIsLost(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var text agreedText
+		var text Text
 		var all, final []string
 		count := rapid.IntRange(1, 6).Draw(t, "sentences")
 		shown := rapid.IntRange(0, count).Draw(t, "shown")

@@ -1,4 +1,4 @@
-package transcribe
+package agreement
 
 import (
 	"strings"
@@ -15,7 +15,7 @@ func TestEachWordIsShownOnce(t *testing.T) {
 		"Oui ? Bon|Oui ? Bon, alors|":                                        "|Oui ? Bon,|",
 		"我们开|我们开始会|我们开始会议。":                                                  "|我们开|始会议。",
 	} {
-		var text agreedText
+		var text Text
 		got := strings.Split(passes, "|")
 		for i, pass := range got {
 			if i < len(got)-1 {
