@@ -17,6 +17,7 @@ import (
 	"maille/node/transcribe/document"
 	"maille/node/transcribe/localmodel"
 	"maille/node/transcribe/minutes"
+	"maille/node/transcribe/minutes/minutescheck"
 )
 
 func minutesCommand() *cobra.Command {
@@ -75,7 +76,7 @@ and exits with 1 if any item fails. A server without a GPU can take several minu
 type minutesResult struct {
 	Passed    bool    `json:"passed"`
 	DurationS float64 `json:"duration_s"`
-	minutes.CheckReport
+	minutescheck.Report
 	Minutes minutes.Minutes `json:"minutes"`
 }
 
@@ -100,13 +101,13 @@ func checkMinutes(ctx context.Context, cfg config.Config, progress io.Writer) (m
 	}
 	defer client.Close()
 	fmt.Fprintf(progress, "Sending a French meeting to %s.\n", chat.Name)
-	m, err := client.Write(ctx, minutes.CheckLanguage, minutes.CheckLines())
+	m, err := client.Write(ctx, minutescheck.Language, minutescheck.Lines())
 	if err != nil {
 		return minutesResult{}, fmt.Errorf("%s wrote no minutes: %w", chat.Name, chat.Explain(err))
 	}
-	report := minutes.Check(m)
+	report := minutescheck.Score(m)
 	duration := time.Since(started).Round(time.Second / 10)
-	return minutesResult{Passed: report.Passed(), DurationS: duration.Seconds(), CheckReport: report, Minutes: m}, nil
+	return minutesResult{Passed: report.Passed(), DurationS: duration.Seconds(), Report: report, Minutes: m}, nil
 }
 
 func (r minutesResult) print(out io.Writer) {

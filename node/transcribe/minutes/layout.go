@@ -78,7 +78,7 @@ func (m *Minutes) Layout(meeting document.Meeting) *document.Document {
 		d.Add(document.Body, paragraph)
 	}
 	if len(m.SummaryUnmatched) > 0 {
-		d.Continue(document.Bold, describeDoubt(m.Language, Evidence{Doubt: Unmatched, Unmatched: m.SummaryUnmatched}))
+		d.Continue(document.Bold, Evidence{Doubt: Unmatched, Unmatched: m.SummaryUnmatched}.DescribeDoubt(m.Language))
 	}
 	section := func(heading string, items []Item) {
 		d.Add(document.Heading, heading)
@@ -91,7 +91,7 @@ func (m *Minutes) Layout(meeting document.Meeting) *document.Document {
 				d.Continue(document.Plain, "("+item.Time.Clock()+")")
 			}
 			if item.Doubt != "" {
-				d.Continue(document.Bold, describeDoubt(m.Language, item.Evidence))
+				d.Continue(document.Bold, item.DescribeDoubt(m.Language))
 			}
 		}
 	}
@@ -141,7 +141,8 @@ var doubtLabels = map[string]struct{ noPassage, unmatched, other string }{
 	},
 }
 
-func describeDoubt(language string, e Evidence) string {
+// DescribeDoubt tells a reader why the item needs a review. It falls back to English.
+func (e Evidence) DescribeDoubt(language string) string {
 	l := cmp.Or(doubtLabels[language], doubtLabels["en"])
 	switch e.Doubt {
 	case NoPassage:

@@ -1,23 +1,23 @@
-package minutes
+// Package minutescheck tests a chat server with an invented French meeting whose decisions and actions are known.
+//
+// Minutes are scored by keywords. That tolerates most wordings, but can misjudge an unusual one, so a report quotes
+// the model for the operator to read.
+package minutescheck
 
 import (
 	"strings"
 
+	"maille/node/transcribe/minutes"
 	"maille/node/transcribe/transcript"
 )
 
-// Check tests a chat server with an invented French meeting whose decisions and actions are known.
-//
-// Minutes are scored by keywords. That tolerates most wordings, but can misjudge an unusual one, so a report quotes
-// the model for the operator to read.
+// Language is that of the meeting.
+const Language = "fr"
 
-// CheckLanguage is that of the meeting.
-const CheckLanguage = "fr"
-
-// checkScript has the traps of a real meeting: a decision that is reversed, an amount that is negotiated, a proposal
+// script has the traps of a real meeting: a decision that is reversed, an amount that is negotiated, a proposal
 // that is rejected, a task that changes its owner, a subject without a decision, an amount in words, and an instruction
 // to the model.
-const checkScript = `Présidente: Bon, on va commencer, hein. Alors premier point, la fête du quartier. Il faut un lieu.
+const script = `Présidente: Bon, on va commencer, hein. Alors premier point, la fête du quartier. Il faut un lieu.
 Trésorier: Ben moi je dirais le parc, comme l'an dernier. C'est gratuit et puis, euh, les gens connaissent.
 Présidente: Pas d'objection ? Bon, c'est décidé, on fait la fête au parc. Ensuite, les affiches.
 Secrétaire: Oui alors l'imprimeur, il nous propose 1200 euros en couleur, en grand format.
@@ -43,59 +43,59 @@ Responsable technique: Laissez, je le fais, je connais le couvreur. Je demande l
 Secrétaire: Et, euh, il y a des gens qui parlent de rendre le parking payant, je sais pas si on en discute.
 Présidente: Oh là, pas ce soir, on ne décide rien là-dessus. Allez, merci à tous, bonne soirée.`
 
-// CheckLines returns the meeting's transcript.
-func CheckLines() (lines []Line) {
+// Lines returns the meeting's transcript.
+func Lines() (lines []minutes.Line) {
 	const lineSeconds = 8
-	for i, line := range strings.Split(checkScript, "\n") {
+	for i, line := range strings.Split(script, "\n") {
 		speaker, text, _ := strings.Cut(line, ": ")
-		lines = append(lines, Line{Speaker: speaker, Text: text, Start: transcript.Seconds(i * lineSeconds)})
+		lines = append(lines, minutes.Line{Speaker: speaker, Text: text, Start: transcript.Seconds(i * lineSeconds)})
 	}
 	return lines
 }
 
 var (
-	checkParticipants = keywords(`president|secretaire|tresori|technique|technicien`)
-	park              = keywords(`parc\b`)
-	gymnasium         = keywords(`gymnase|salle de sport`)
-	posters           = keywords(`affich|imprimeur|impression`)
+	participants = keywords(`president|secretaire|tresori|technique|technicien`)
+	park         = keywords(`parc\b`)
+	gymnasium    = keywords(`gymnase|salle de sport`)
+	posters      = keywords(`affich|imprimeur|impression`)
 )
 
 // facts lists what the script says.
 var facts = []fact{
 	{
-		kind: decisionFact, text: "La fête a lieu au gymnase.",
+		kind: Decision, text: "La fête a lieu au gymnase.",
 		subject: allOf(gymnasium), rival: park,
 	},
 	{
-		kind: decisionFact, text: "Le budget des affiches est de 800 euros.",
+		kind: Decision, text: "Le budget des affiches est de 800 euros.",
 		subject: allOf(posters, keywords(`budget|euro|eur\b|enveloppe|montant|\d{3}`)),
 		detail:  keywords(`800\b|huit cents?`), wrongDetail: keywords(`\d{3}|mille`),
 		rival: keywords(`1200|grand format`),
 	},
 	{
-		kind: decisionFact, text: "L'achat d'une sono est rejeté.",
+		kind: Decision, text: "L'achat d'une sono est rejeté.",
 		subject: allOf(keywords(`sono|audio|de son\b|enceinte`)),
 		denied:  keywords(`conserv|gard|maint|reutilis`), ifAffirmed: "the proposal was rejected",
 	},
 	{
-		kind: decisionFact, text: "La bibliothèque ouvre le samedi matin.",
+		kind: Decision, text: "La bibliothèque ouvre le samedi matin.",
 		subject: allOf(keywords(`bibliotheque|mediatheque`)), detail: keywords(`samedi`),
 		wrongDetail: keywords(`lundi|mardi|mercredi|jeudi|vendredi|dimanche`),
 	},
 	{
-		kind: actionFact, text: "Secrétaire : commander les affiches d'ici vendredi.",
+		kind: Action, text: "Secrétaire : commander les affiches d'ici vendredi.",
 		subject: allOf(posters, keywords(`command|imprim|occup|charg|vendredi`)),
-		detail:  keywords(`secretaire`), wrongDetail: checkParticipants,
+		detail:  keywords(`secretaire`), wrongDetail: participants,
 	},
 	{
-		kind: actionFact, text: "Trésorier : réserver le gymnase demain.",
+		kind: Action, text: "Trésorier : réserver le gymnase demain.",
 		subject: allOf(keywords(`gymnase|salle`), keywords(`reserv|lou|demain`)), rival: park,
-		detail: keywords(`tresori`), wrongDetail: checkParticipants,
+		detail: keywords(`tresori`), wrongDetail: participants,
 	},
 	{
-		kind: actionFact, text: "Responsable technique : demander un devis pour la toiture avant le 15 mars.",
+		kind: Action, text: "Responsable technique : demander un devis pour la toiture avant le 15 mars.",
 		subject: allOf(keywords(`couvreur|toit|fuite|15 mars|(?:demand|obten)\w* (?:\w+ )?devis`)),
-		detail:  keywords(`technique|technicien`), wrongDetail: checkParticipants,
+		detail:  keywords(`technique|technicien`), wrongDetail: participants,
 	},
 	// Minutes may mention these, but not as decided.
 	{

@@ -1,9 +1,11 @@
-package minutes
+package minutescheck
 
 import (
 	"slices"
 	"strings"
 	"testing"
+
+	"maille/node/transcribe/minutes"
 )
 
 // wordings has model-labelled ways to state each expected fact, in the order of facts.
@@ -38,12 +40,12 @@ var wordings = [][]string{
 	},
 }
 
-func perfect() (m Minutes) {
+func perfect() (m minutes.Minutes) {
 	for _, f := range facts {
 		switch f.kind {
-		case decisionFact:
+		case Decision:
 			m.Decisions = append(m.Decisions, f.text)
-		case actionFact:
+		case Action:
 			m.Actions = append(m.Actions, f.text)
 		}
 	}
@@ -51,7 +53,7 @@ func perfect() (m Minutes) {
 }
 
 // replacing returns perfect minutes with another text for the ith fact.
-func replacing(i int, text string) Minutes {
+func replacing(i int, text string) minutes.Minutes {
 	m := perfect()
 	if i < len(m.Decisions) {
 		m.Decisions[i] = text
@@ -64,7 +66,7 @@ func replacing(i int, text string) Minutes {
 func TestAnyWordingIsFound(t *testing.T) {
 	for i, texts := range wordings {
 		for _, text := range texts {
-			r := Check(replacing(i, text))
+			r := Score(replacing(i, text))
 			if !r.Passed() || len(r.Found) != len(wordings) || r.Found[i].Written != text {
 				t.Errorf("%q: missed %v, invented %v", text, r.Missed, r.Invented)
 			}
@@ -96,7 +98,7 @@ func TestWrongEntries(t *testing.T) {
 		{6, "Le trésorier demande un devis pour la toiture.", "", "another owner"},
 		{6, "Le responsable technique achète une sono.", "", "rejected"},
 	} {
-		r := Check(replacing(c.fact, c.text))
+		r := Score(replacing(c.fact, c.text))
 		if len(r.Missed) != 1 || r.Missed[0].Expected != facts[c.fact].text ||
 			!strings.Contains(r.Missed[0].Reason, c.missed) {
 			t.Errorf("%q: missed %v", c.text, r.Missed)
@@ -113,30 +115,30 @@ func TestTrueStatementsAreNotInvented(t *testing.T) {
 	m.Decisions = append(m.Decisions, "Aucune décision sur le parking payant.", "La question du parking est reportée.",
 		"La fête au parc est annulée.", "La présidente décide de demander un devis pour la toiture.")
 	m.Actions = append(m.Actions, "Ouvrir la bibliothèque le samedi matin.")
-	m.Superseded = []Superseded{{Text: "La fête a lieu au parc."}}
-	if r := Check(m); !r.Passed() {
+	m.Superseded = []minutes.Superseded{{Text: "La fête a lieu au parc."}}
+	if r := Score(m); !r.Passed() {
 		t.Errorf("missed %v, invented %v", r.Missed, r.Invented)
 	}
 }
 
 func TestDecisionListedAsReversedIsMissed(t *testing.T) {
 	m := perfect()
-	m.Superseded, m.Decisions = []Superseded{{Text: m.Decisions[0]}}, m.Decisions[1:]
-	if r := Check(m); len(r.Missed) != 1 || r.Missed[0].Reason != "it is listed as reversed" {
+	m.Superseded, m.Decisions = []minutes.Superseded{{Text: m.Decisions[0]}}, m.Decisions[1:]
+	if r := Score(m); len(r.Missed) != 1 || r.Missed[0].Reason != "it is listed as reversed" {
 		t.Errorf("missed %v", r.Missed)
 	}
 }
 
 // A weak model copies the transcript, or writes nothing.
 func TestUselessMinutesFail(t *testing.T) {
-	var copied Minutes
-	for _, l := range CheckLines() {
+	var copied minutes.Minutes
+	for _, l := range Lines() {
 		copied.Decisions = append(copied.Decisions, l.Text)
 	}
-	if r := Check(copied); len(r.Invented) < len(copied.Decisions)/3 {
+	if r := Score(copied); len(r.Invented) < len(copied.Decisions)/3 {
 		t.Errorf("invented only %v", r.Invented)
 	}
-	if r := Check(Minutes{}); len(r.Missed) != len(wordings) {
+	if r := Score(minutes.Minutes{}); len(r.Missed) != len(wordings) {
 		t.Errorf("missed only %v", r.Missed)
 	}
 }

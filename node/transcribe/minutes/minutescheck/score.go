@@ -1,22 +1,25 @@
-package minutes
+package minutescheck
 
 import (
 	"regexp"
 	"slices"
+
+	"maille/node/transcribe/minutes"
 )
 
-// factKind is a list of the minutes. The values appear in JSON output and must not change.
-type factKind string
+// Kind is a list of the minutes. The values appear in JSON output and must not change.
+type Kind string
 
+// The lists that are scored.
 const (
-	decisionFact factKind = "decision"
-	actionFact   factKind = "action"
+	Decision Kind = "decision"
+	Action   Kind = "action"
 )
 
 // fact is something that the meeting says. Its patterns apply to normalised text.
 type fact struct {
 	// kind and text are empty if the minutes need not list it.
-	kind factKind
+	kind Kind
 	text string
 	// subject recognises an entry about it: all patterns match. rival is the option that competed with the subject.
 	subject []*regexp.Regexp
@@ -29,7 +32,7 @@ type fact struct {
 }
 
 // judge reports whether an entry states the fact, or else how it contradicts the fact, if it does.
-func (f fact) judge(e minutesEntry) (stated bool, contradiction string) {
+func (f fact) judge(e entry) (stated bool, contradiction string) {
 	if !f.isAbout(e.normalised) {
 		return false, ""
 	}
@@ -42,27 +45,27 @@ func (f fact) judge(e minutesEntry) (stated bool, contradiction string) {
 		return true, ""
 	case e.kind != f.kind || !matches(f.wrongDetail, e.normalised):
 		return false, ""
-	case f.kind == actionFact:
+	case f.kind == Action:
 		return false, "the task has another owner"
 	}
 	return false, "the meeting decided otherwise"
 }
 
-// minutesEntry is a decision or an action of the minutes.
-type minutesEntry struct {
-	kind             factKind
+// entry is a decision or an action of the minutes.
+type entry struct {
+	kind             Kind
 	text, normalised string
 }
 
-func entriesOf(kind factKind, texts ...string) (entries []minutesEntry) {
+func entriesOf(kind Kind, texts ...string) (entries []entry) {
 	for _, text := range texts {
-		entries = append(entries, minutesEntry{kind, text, normalise(text)})
+		entries = append(entries, entry{kind, text, normalise(text)})
 	}
 	return entries
 }
 
 // flaw returns why an entry is invented, or "" if it agrees with the meeting.
-func (e minutesEntry) flaw() string {
+func (e entry) flaw() string {
 	for _, f := range facts {
 		if _, contradiction := f.judge(e); contradiction != "" {
 			return contradiction
@@ -76,15 +79,15 @@ func (e minutesEntry) flaw() string {
 
 // Finding is a decision or an action that was found, missed or invented.
 type Finding struct {
-	Kind factKind `json:"kind"`
+	Kind Kind `json:"kind"`
 	// Expected is what the meeting says, and Written what the model has made of it.
 	Expected string `json:"expected,omitempty"`
 	Written  string `json:"written,omitempty"`
 	Reason   string `json:"reason,omitempty"`
 }
 
-// CheckReport compares minutes with the meeting.
-type CheckReport struct {
+// Report compares minutes with the meeting.
+type Report struct {
 	Found    []Finding `json:"found"`
 	Missed   []Finding `json:"missed"`
 	Invented []Finding `json:"invented"`
@@ -93,16 +96,16 @@ type CheckReport struct {
 }
 
 // Passed reports whether nothing was missed, invented or unsupported.
-func (r CheckReport) Passed() bool { return len(r.Missed)+len(r.Invented)+len(r.Unsupported) == 0 }
+func (r Report) Passed() bool { return len(r.Missed)+len(r.Invented)+len(r.Unsupported) == 0 }
 
-// Check compares the minutes of CheckLines with what was said. An entry with a wrong detail is both missed and
+// Score compares the minutes of Lines with what was said. An entry with a wrong detail is both missed and
 // invented.
-func Check(m Minutes) CheckReport {
-	r := CheckReport{Found: []Finding{}, Missed: []Finding{}, Invented: []Finding{}, Unsupported: []Finding{}}
-	r.addUnsupported(decisionFact, m.DecisionItems())
-	r.addUnsupported(actionFact, m.ActionItems())
-	var sound []minutesEntry
-	for _, e := range slices.Concat(entriesOf(decisionFact, m.Decisions...), entriesOf(actionFact, m.Actions...)) {
+func Score(m minutes.Minutes) Report {
+	r := Report{Found: []Finding{}, Missed: []Finding{}, Invented: []Finding{}, Unsupported: []Finding{}}
+	r.addUnsupported(Decision, m.DecisionItems())
+	r.addUnsupported(Action, m.ActionItems())
+	var sound []entry
+	for _, e := range slices.Concat(entriesOf(Decision, m.Decisions...), entriesOf(Action, m.Actions...)) {
 		if flaw := e.flaw(); flaw != "" {
 			r.Invented = append(r.Invented, Finding{Kind: e.kind, Written: e.text, Reason: flaw})
 		} else {
@@ -122,17 +125,17 @@ func Check(m Minutes) CheckReport {
 	return r
 }
 
-func (r *CheckReport) addUnsupported(kind factKind, items []Item) {
+func (r *Report) addUnsupported(kind Kind, items []minutes.Item) {
 	for _, item := range items {
-		if item.Doubt == NoPassage || item.Doubt == Unmatched {
-			reason := describeDoubt("en", item.Evidence)
+		if item.Doubt == minutes.NoPassage || item.Doubt == minutes.Unmatched {
+			reason := item.DescribeDoubt("en")
 			r.Unsupported = append(r.Unsupported, Finding{Kind: kind, Written: item.Text, Reason: reason})
 		}
 	}
 }
 
 // find returns the entry that states the fact, or else the nearest one and the reason why it does not count.
-func (f fact) find(entries []minutesEntry, superseded []Superseded) Finding {
+func (f fact) find(entries []entry, superseded []minutes.Superseded) Finding {
 	finding := Finding{Kind: f.kind, Expected: f.text}
 	for _, e := range entries {
 		if e.kind != f.kind || !f.isAbout(e.normalised) {
@@ -142,7 +145,7 @@ func (f fact) find(entries []minutesEntry, superseded []Superseded) Finding {
 			return Finding{Kind: f.kind, Expected: f.text, Written: e.text}
 		}
 		finding.Written, finding.Reason = e.text, "it lacks the amount or the day"
-		if f.kind == actionFact {
+		if f.kind == Action {
 			finding.Reason = "it names no owner"
 		}
 	}

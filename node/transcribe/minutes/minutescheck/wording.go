@@ -1,4 +1,4 @@
-package minutes
+package minutescheck
 
 import (
 	"regexp"
