@@ -8,6 +8,8 @@ import (
 	transcribepb "maille/proto/transcribe"
 )
 
+var epoch = time.Unix(1e9, 0)
+
 // A room can stay open and silent for longer than a job is kept. Its transcript must still be written.
 func TestJournalExpiresFromTheEndOfItsTranscript(t *testing.T) {
 	j, err := openJournal(filepath.Join(t.TempDir(), "TX_1"))

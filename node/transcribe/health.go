@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"maille/node/store"
+	"maille/node/transcribe/schedule"
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
 	transcribepb "maille/proto/transcribe"
@@ -56,7 +57,7 @@ func (n *session) ownState() (transcribepb.Health_State, error) {
 	if n.recognizer == nil {
 		return transcribepb.Health_DOWN, errOutsideRegions
 	}
-	return n.recognizer.state(&n.lane)
+	return n.recognizer.state(&n.queueRoom)
 }
 
 // roomState shares this node's state, and returns the worst one of the room's nodes.
@@ -99,7 +100,7 @@ func (s *Service) problems() (out []*adminpb.Problem) {
 			report("subtitles_down", "maille doctor", "subtitles are down on %s: %v", s.self, err)
 		case transcribepb.Health_SLOW:
 			report("subtitles_slow", "use a faster model or server, or adjust transcribe.concurrency",
-				"subtitles are more than %v late on %s, which uses %s", slowAge, s.self, n.recognizer.name)
+				"subtitles are more than %v late on %s, which uses %s", schedule.SlowAge, s.self, n.recognizer.name)
 		}
 	}
 	for _, r := range s.allReplicas() {

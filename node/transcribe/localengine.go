@@ -7,6 +7,7 @@ import (
 	"maille/node/config"
 	"maille/node/transcribe/engine"
 	"maille/node/transcribe/installer"
+	"maille/node/transcribe/schedule"
 )
 
 const (
@@ -45,11 +46,17 @@ func (s *Service) reportMissingEngine() {
 func (s *Service) newEngineRecognizer() *recognizer {
 	e := engine.Start(s.cfg.EngineDir, s.deps.Log)
 	s.abilities = Abilities{Languages: engine.Languages(), RoomMicrophones: !e.Outdated()}
-	q := queue{concurrency: int(cmp.Or(s.cfg.Concurrency, engineConcurrency)), previews: !s.cfg.WholeUtterances}
+	server := schedule.Server{
+		Concurrency: int(cmp.Or(s.cfg.Concurrency, engineConcurrency)), Previews: !s.cfg.WholeUtterances,
+	}
 	if e.Outdated() {
 		s.deps.Log.Warn(engine.OutdatedNotice, "fix", engine.InstallCommand)
 	} else {
-		q.pace.allowance, q.previewSpacing, q.hasBackground = engineAllowance, enginePreviewSpacing, true
+		server.Allowance, server.PreviewSpacing = engineAllowance, enginePreviewSpacing
+		server.MaxPassage = engine.MaxAudio
 	}
-	return &recognizer{service: s, name: engineName, client: e, engine: e, wake: make(chan struct{}, 1), queue: q}
+	return &recognizer{
+		service: s, name: engineName, client: e, engine: e, wake: make(chan struct{}, 1),
+		queue: schedule.New(server), utterances: make(map[*schedule.Ticket]*utterance),
+	}
 }

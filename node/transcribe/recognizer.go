@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"maille/node/transcribe/asr"
+	"maille/node/transcribe/endpoint"
 	"maille/node/transcribe/languages"
+	"maille/node/transcribe/schedule"
 	"maille/node/util/redact"
 	transcribepb "maille/proto/transcribe"
 	"maille/relay/fault"
@@ -30,9 +32,13 @@ type recognizer struct {
 	engine  secondPasser  // nil for a speech server
 	wake    chan struct{} // capacity 1
 
-	mu    sync.Mutex // guards queue, with its tickets and lanes
-	queue queue
+	mu         sync.Mutex // guards the fields below, with the queue's tickets and rooms
+	queue      *schedule.Queue
+	utterances map[*schedule.Ticket]*utterance // of the tickets in queue
 }
+
+// batch is the utterances of one request, oldest first. They are of the same track.
+type batch []*utterance
 
 func (s *Service) newRecognizer(url string) (*recognizer, error) {
 	if url == engineName {
@@ -49,11 +55,12 @@ func (s *Service) newRecognizer(url string) (*recognizer, error) {
 	}
 	return &recognizer{
 		service: s, name: redact.URL(url), client: client, wake: make(chan struct{}, 1),
-		queue: queue{
-			concurrency: int(cmp.Or(s.cfg.Concurrency, DefaultConcurrency)),
-			streaming:   client.Streaming(), previews: !client.Streaming() && !s.cfg.WholeUtterances,
-			merges: !client.Streaming() && !s.cfg.Diarize,
-		},
+		queue: schedule.New(schedule.Server{
+			Concurrency: int(cmp.Or(s.cfg.Concurrency, DefaultConcurrency)),
+			Streaming:   client.Streaming(), Previews: !client.Streaming() && !s.cfg.WholeUtterances,
+			Merges: !client.Streaming() && !s.cfg.Diarize, MergePause: asr.JoinPause,
+		}),
+		utterances: make(map[*schedule.Ticket]*utterance),
 	}, nil
 }
 
@@ -65,40 +72,46 @@ func (r *recognizer) update(change func()) {
 	wakeUp(r.wake)
 }
 
-func (r *recognizer) add(u *utterance) {
-	r.update(func() { r.queue.utterances = append(r.queue.utterances, u) })
+func (r *recognizer) add(u *utterance, queued schedule.Utterance) {
+	r.update(func() {
+		u.ticket = r.queue.Add(queued)
+		r.utterances[u.ticket] = u
+	})
 }
 
-func (r *recognizer) end(u *utterance) {
-	r.update(func() { u.ended, u.length = time.Now(), u.duration() })
-}
+func (r *recognizer) end(u *utterance) { r.update(func() { u.ticket.End(u.duration(), time.Now()) }) }
 
-func (r *recognizer) revoke(l *lane) { r.update(func() { l.revoked = true }) }
+func (r *recognizer) revoke(room *schedule.Room) { r.update(room.Revoke) }
 
 // showing reports whether an utterance's text can still be shown and, if it has any, whether speech was skipped before
 // it.
 func (r *recognizer) showing(u *utterance, hasText bool, now time.Time) (awaited, skipped bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !u.awaited(now) || !hasText {
-		return u.awaited(now), false
+	awaited = u.ticket.Awaited(now)
+	if !awaited || !hasText {
+		return awaited, false
 	}
-	skipped, u.lane.skipped = u.lane.skipped, false
-	return true, skipped
+	return true, u.ticket.Room.TakeSkipped()
 }
 
 // state also returns the room's last failure.
-func (r *recognizer) state(l *lane) (transcribepb.Health_State, error) {
+func (r *recognizer) state(room *schedule.Room) (transcribepb.Health_State, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return l.state(time.Now()), l.err
+	return room.Health(time.Now())
 }
 
 // storing reports whether a transcript is waiting for this server.
 func (r *recognizer) storing() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.ContainsFunc(r.queue.utterances, func(u *utterance) bool { return u.stored })
+	for t := range r.utterances {
+		if t.Stored {
+			return true
+		}
+	}
+	return false
 }
 
 func (r *recognizer) run() {
@@ -120,46 +133,59 @@ func (r *recognizer) run() {
 func (r *recognizer) dispatch(now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, u := range r.queue.expire(now) {
-		r.retire(u, outcomeExpired)
+	plan := r.queue.Plan(now)
+	for _, request := range plan.Requests { // first, so that a panic in retire cannot leak their capacity
+		r.start(request)
 	}
-	for u := r.queue.evict(); u != nil; u = r.queue.evict() {
-		r.retire(u, outcomeQueueFull)
+	for _, t := range plan.Expired {
+		r.retire(r.utterances[t], outcomeExpired)
 	}
-	for b := r.queue.next(now); b != nil; b = r.queue.next(now) {
-		r.service.unit.Go(&r.service.workers, func() { r.attempt(b) })
+	for _, t := range plan.Evicted {
+		r.retire(r.utterances[t], outcomeQueueFull)
 	}
-	if b := r.queue.nextBackground(now); b != nil {
-		r.service.unit.Go(&r.service.workers, func() { r.attempt(b) })
-	}
-	for u := r.queue.nextPreview(now); u != nil; u = r.queue.nextPreview(now) {
-		r.service.unit.Go(&r.service.workers, func() { r.preview(u) })
-	}
-	return len(r.queue.utterances) > 0
+	return len(r.utterances) > 0
 }
 
+// start sends a request in the background. The caller holds mu.
+func (r *recognizer) start(request *schedule.Request) {
+	var b batch
+	for _, t := range request.Tickets {
+		b = append(b, r.utterances[t])
+	}
+	r.service.unit.Go(&r.service.workers, func() {
+		if request.Kind == schedule.Preview {
+			r.preview(request, b[0])
+		} else {
+			r.attempt(request, b)
+		}
+	})
+}
+
+// retire takes an utterance that has left the queue. The caller holds mu.
 func (r *recognizer) retire(u *utterance, outcome string) {
-	if u.subtitled && outcome != outcomeTranscribed { // the second pass has failed
+	delete(r.utterances, u.ticket)
+	if u.subtitled() && outcome != outcomeTranscribed { // the second pass has failed
 		u.record(transcribepb.Utterance_TRANSCRIBED, u.subtitles, nil)
 	}
 	r.service.metrics.utterances.WithLabelValues(outcome).Inc()
 	u.replica.release()
 }
 
-func (r *recognizer) attempt(b batch) {
+func (r *recognizer) attempt(request *schedule.Request, b batch) {
 	metrics := r.service.metrics
 	outcomes, err := slices.Repeat([]string{outcomeRejected}, len(b)), fault.ErrPanic // until transcribe returns
 	defer r.update(func() {
 		now := time.Now()
 		if errors.Is(err, errSecondPass) {
-			metrics.latency.Observe(b[0].age(now).Seconds())
+			metrics.latency.Observe(b[0].ticket.Age(now).Seconds())
 		}
-		if r.queue.done(b, err, now) {
+		removed := r.queue.Done(request, resultOf(err, b[0].subtitles.Language), now)
+		if !removed {
 			return
 		}
 		for i, u := range b {
-			if !u.subtitled && (outcomes[i] == outcomeTranscribed || outcomes[i] == outcomeLate) {
-				metrics.latency.Observe(u.age(now).Seconds())
+			if !u.subtitled() && (outcomes[i] == outcomeTranscribed || outcomes[i] == outcomeLate) {
+				metrics.latency.Observe(u.ticket.Age(now).Seconds())
 			}
 			r.retire(u, outcomes[i])
 		}
@@ -167,7 +193,7 @@ func (r *recognizer) attempt(b batch) {
 
 	ctx, cancel := context.WithTimeout(r.service.ctx, requestTimeout)
 	defer cancel()
-	results, err := r.transcribe(ctx, b)
+	results, err := r.transcribe(ctx, request.Kind, b)
 	if err != nil && !errors.Is(err, errCrosstalk) {
 		metrics.failures.Inc()
 		return
@@ -179,7 +205,7 @@ func (r *recognizer) attempt(b batch) {
 			u.record(transcribepb.Utterance_TRANSCRIBED, result, nil)
 			continue
 		}
-		if result.Progress != nil && u.stored { // such a client gets no merged requests
+		if result.Progress != nil && u.stored() { // such a client gets no merged requests
 			u.progress, u.subtitles, err = result.Progress, result, errSecondPass
 			u.show(u.phrases.Commit(result.Text()), result.Language)
 			u.record(transcribepb.Utterance_ENDED, result, nil) // in case this node fails before the second pass
@@ -188,11 +214,26 @@ func (r *recognizer) attempt(b batch) {
 		metrics.audio.Add(u.duration().Seconds())
 		result, outcomes[i] = u.withShown(result), outcomeLate
 		inTime := u.show(u.phrases.Commit(result.Text()), result.Language)
-		if inTime || u.subtitled {
+		if inTime || u.subtitled() {
 			outcomes[i] = outcomeTranscribed
 		}
 		u.record(transcribepb.Utterance_TRANSCRIBED, result, r.identifyVoices(ctx, u, result))
 	}
+}
+
+// resultOf translates the error of a request for the queue. language is that of a first pass.
+func resultOf(err error, language string) schedule.Result {
+	switch {
+	case err == nil:
+		return schedule.Result{Outcome: schedule.Answered}
+	case errors.Is(err, errSecondPass):
+		return schedule.Result{Outcome: schedule.FirstPass, Language: language}
+	case errors.Is(err, errCrosstalk):
+		return schedule.Result{Outcome: schedule.Discarded}
+	case errors.Is(err, asr.ErrRejected):
+		return schedule.Result{Outcome: schedule.Rejected, Err: err, RetryAfter: endpoint.RetryAfter(err)}
+	}
+	return schedule.Result{Outcome: schedule.Failed, Err: err, RetryAfter: endpoint.RetryAfter(err)}
 }
 
 // request asks for the text of audio that ends with this utterance, and contains speech of the given length.
@@ -206,7 +247,7 @@ func (u *utterance) request(pcm []int16, length time.Duration) asr.Request {
 var errCrosstalk = errors.New("another microphone has the same speech")
 
 // transcribe returns the results of the utterances that are not crosstalk, or errCrosstalk if all are.
-func (r *recognizer) transcribe(ctx context.Context, b batch) (map[*utterance]asr.Result, error) {
+func (r *recognizer) transcribe(ctx context.Context, kind schedule.Kind, b batch) (map[*utterance]asr.Result, error) {
 	if r.client.Streaming() {
 		return r.stream(ctx, b[0])
 	}
@@ -221,7 +262,7 @@ func (r *recognizer) transcribe(ctx context.Context, b batch) (map[*utterance]as
 	if own == nil {
 		return nil, errCrosstalk
 	}
-	if b[0].background {
+	if kind == schedule.Passage {
 		return r.secondPass(ctx, own, clips)
 	}
 	last, joined := own[len(own)-1], asr.Join(clips, r.client.SampleRate())
@@ -257,7 +298,7 @@ func (r *recognizer) stream(ctx context.Context, u *utterance) (map[*utterance]a
 
 // identifyVoices is not retried, because the text is worth more than its labels.
 func (r *recognizer) identifyVoices(ctx context.Context, u *utterance, result asr.Result) map[string]string {
-	if !r.service.cfg.Diarize || !u.stored || r.name == engineName {
+	if !r.service.cfg.Diarize || !u.stored() || r.name == engineName {
 		return nil
 	}
 	ids, err := u.speaker.identify(u.audio.Samples(), result.Segments, func(pcm []int16) ([]asr.Segment, error) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"maille/node/room"
+	"maille/node/transcribe/schedule"
 	"maille/node/transcribe/segment"
 	"maille/node/util/pause"
 	"maille/proto/livekit"
@@ -29,8 +30,8 @@ type session struct {
 	service    *Service
 	room       *room.Room
 	unit       *fault.Unit
-	recognizer *recognizer // nil if there is no server that the room may use
-	lane       lane        // guarded by the recognizer's mutex
+	recognizer *recognizer   // nil if there is no server that the room may use
+	queueRoom  schedule.Room // guarded by the recognizer's mutex
 
 	mu       sync.Mutex               // guards the fields below
 	attached map[string][]*microphone // by identity; nil once the session has ended
@@ -103,7 +104,7 @@ func (n *session) follow() bool {
 	a, ok := n.service.assignmentOf(n.room.Name(), n.room.Sid())
 	if !ok || a.recognizer != n.recognizer {
 		if ok && n.recognizer != nil { // a token has narrowed the room's regions
-			n.recognizer.revoke(&n.lane)
+			n.recognizer.revoke(&n.queueRoom)
 		}
 		n.announce(notice{State: stateStopped})
 		return false

@@ -9,19 +9,22 @@ import (
 	"maille/node/room/sid"
 	"maille/node/transcribe/asr"
 	"maille/node/transcribe/languages"
+	"maille/node/transcribe/schedule"
 	"maille/node/transcribe/segment"
 	transcribepb "maille/proto/transcribe"
 )
 
 // utterance is one participant's speech between two pauses.
 type utterance struct {
-	ticket // guarded by the recognizer's mutex
 	*sound
+	ticket *schedule.Ticket // guarded by the recognizer's mutex
 
 	session  *session
 	replica  *replica // nil if the utterance is not stored
 	speaker  *speaker
 	id, name string
+	track    string
+	language string // of the room
 	prompt   string
 	shared   bool // its microphone is marked as a room's
 	overlaps overlaps
@@ -36,24 +39,25 @@ type utterance struct {
 func (n *session) startUtterance(m *microphone, first segment.Chunk) *utterance {
 	name, noisy, shared := m.speaker.describe()
 	u := &utterance{
-		ticket: ticket{
-			lane: &n.lane, track: string(m.track.ID()), language: n.language, stored: n.replica != nil,
-			noisy: noisy,
-		},
 		sound: &sound{start: first.Start}, session: n, replica: n.replica, speaker: m.speaker, id: sid.New("SG_"),
-		name: name, prompt: n.prompt, shared: shared, spoken: first.Start,
+		name: name, track: string(m.track.ID()), language: n.language, prompt: n.prompt, shared: shared,
+		spoken: first.Start,
 	}
 	u.replica.retain()
 	u.record(transcribepb.Utterance_STARTED, asr.Result{}, nil)
 	u.audio.Append(first.PCM)
 	n.noteOverlaps(u)
-	n.recognizer.add(u)
+	n.recognizer.add(u, schedule.Utterance{
+		Room: &n.queueRoom, Track: u.track, Language: u.language, Start: u.start, Stored: u.stored(), Noisy: noisy,
+	})
 	return u
 }
 
+func (u *utterance) stored() bool { return u.replica != nil }
+
 func (u *utterance) append(pcm []int16) {
 	before := u.duration()
-	if u.audio.Append(pcm); previewIsDue(before, u.duration()) {
+	if u.audio.Append(pcm); schedule.PreviewIsDue(before, u.duration()) {
 		u.session.recognizer.grown(u)
 	}
 }
@@ -72,7 +76,7 @@ func (u *utterance) duration() time.Duration {
 
 // record adds the utterance to the transcript, if there is one.
 func (u *utterance) record(state transcribepb.Utterance_State, result asr.Result, voiceByLabel map[string]string) {
-	if u.replica == nil {
+	if !u.stored() {
 		return
 	}
 	clock := u.replica.clock
@@ -120,7 +124,8 @@ func (u *utterance) show(phrase, language string) bool {
 	if phrase != "" {
 		u.phrases.count++
 		s := subtitle{
-			id: u.id + "_" + strconv.Itoa(u.phrases.count), identity: u.speaker.identity, track: u.track, text: phrase, language: u.languageTag(language),
+			id: u.id + "_" + strconv.Itoa(u.phrases.count), identity: u.speaker.identity, track: u.track,
+			text: phrase, language: u.languageTag(language),
 		}
 		u.session.room.SendSubtitle(s.identity, u.spoken, s.packets(now))
 	}

@@ -1,4 +1,4 @@
-package transcribe
+package schedule
 
 import "time"
 
@@ -8,9 +8,6 @@ const (
 	// mergeBudget is how long a request for several subtitles may take. After a longer one, requests do not grow for
 	// mergeBackoff.
 	mergeBudget, mergeBackoff = 8 * time.Second, 2 * time.Minute
-	// maxMergedAudio includes the pauses. It is what whisper.cpp hears with the usual -ac 512 of a slow machine.
-	maxMergedAudio = 10 * time.Second
-	maxMerged      = 8
 	// probeInterval is how often a slow server is tried with one more concurrent request.
 	probeInterval = 30 * time.Second
 )
@@ -36,7 +33,7 @@ func (p *pace) observe(took time.Duration, alone bool, others, concurrency int, 
 	if alone || took < p.baseline {
 		p.baseline = took
 	}
-	switch queued := took >= slowAge && 2*took > 3*p.baseline; {
+	switch queued := took >= SlowAge && 2*took > 3*p.baseline; {
 	case queued:
 		window := min(concurrency-p.withheld, others+1)
 		p.withheld, p.changedAt = concurrency-max(window*3/4, 1), now

@@ -1,4 +1,4 @@
-package transcribe
+package schedule
 
 import (
 	"slices"
@@ -10,7 +10,7 @@ import (
 
 // meetingHour is what one room got from a slow server.
 type meetingHour struct {
-	lane             lane
+	room             Room
 	shown, stored    int
 	lastShown        time.Time
 	longestWait      time.Duration // between two subtitles
@@ -23,19 +23,20 @@ type meetingHour struct {
 func playHour(serial bool, cost func(audio time.Duration) time.Duration, rooms ...*meetingHour) {
 	const step, sentence = 250 * time.Millisecond, 2500 * time.Millisecond
 	type request struct {
-		batch batch
-		done  time.Time
+		*Request
+		done time.Time
 	}
-	q, byLane := &queue{concurrency: DefaultConcurrency, merges: true}, make(map[*lane]*meetingHour)
+	q := New(Server{Concurrency: 16, Merges: true, MergePause: mergePause})
+	byRoom := make(map[*Room]*meetingHour)
 	var requests []request
 	var free time.Time
-	for at := time.Duration(0); at < time.Hour || len(q.utterances) > 0; at += step {
+	for at := time.Duration(0); at < time.Hour || len(q.tickets) > 0; at += step {
 		now := epoch.Add(at)
 		for i, r := range rooms {
-			if byLane[&r.lane] = r; at < time.Hour && at%r.sentenceInterval == 0 {
+			byRoom[&r.room] = r
+			if at < time.Hour && at%r.sentenceInterval == 0 {
 				track := string(rune('a' + 3*i + r.spoken%3))
-				q.utterances = append(q.utterances,
-					&utterance{ticket: ticket{lane: &r.lane, track: track, stored: true, ended: now, length: sentence}})
+				q.Add(Utterance{Room: &r.room, Track: track, Stored: true}).End(sentence, now)
 				r.spoken++
 			}
 		}
@@ -43,29 +44,28 @@ func playHour(serial bool, cost func(audio time.Duration) time.Duration, rooms .
 			if done.done.After(now) {
 				return false
 			}
-			for _, u := range done.batch {
-				r := byLane[u.lane]
-				if r.stored++; u.awaited(now) {
+			for _, u := range done.Tickets {
+				r := byRoom[u.Room]
+				r.stored++
+				if u.Awaited(now) {
 					if r.shown > 0 {
 						r.longestWait = max(r.longestWait, now.Sub(r.lastShown))
 					}
-					r.shown, r.lastShown, r.latencies = r.shown+1, now, append(r.latencies, u.age(now))
+					r.shown, r.lastShown, r.latencies = r.shown+1, now, append(r.latencies, u.Age(now))
 				}
 			}
-			return !q.done(done.batch, nil, now)
+			return q.Done(done.Request, answered, now)
 		})
-		for _, u := range q.expire(now) {
-			byLane[u.lane].expired++
+		plan := q.Plan(now)
+		for _, u := range slices.Concat(plan.Expired, plan.Evicted) {
+			byRoom[u.Room].expired++
 		}
-		for u := q.evict(); u != nil; u = q.evict() {
-			byLane[u.lane].expired++
-		}
-		for b := q.next(now); b != nil; b = q.next(now) {
+		for _, r := range plan.Requests {
 			if !serial || free.Before(now) {
 				free = now
 			}
-			free = free.Add(cost(time.Duration(len(b)) * sentence))
-			requests = append(requests, request{b, free})
+			free = free.Add(cost(time.Duration(len(r.Tickets)) * sentence))
+			requests = append(requests, request{r, free})
 		}
 	}
 }
@@ -105,8 +105,8 @@ func TestSlowServerMakesSubtitlesLater(t *testing.T) {
 				r.lastShown.Before(epoch.Add(time.Hour-r.sentenceInterval)) {
 				t.Error("too few subtitles, or too late")
 			}
-			if r.lane.skipped != (r.shown < r.spoken) {
-				t.Errorf("skipped speech is marked: %t", r.lane.skipped)
+			if r.room.skipped != (r.shown < r.spoken) {
+				t.Errorf("skipped speech is marked: %t", r.room.skipped)
 			}
 		})
 	}
