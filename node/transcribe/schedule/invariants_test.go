@@ -106,6 +106,7 @@ func (s *simulation) checkRequest(r *Request) {
 			"mixes tracks":                !t.sharesTrack(r.Tickets[0]),
 			"is out of order":             i > 0 && t.Start.Before(r.Tickets[i-1].Start),
 			"has the wrong kind":          t.timely(s.now) != (r.Kind == Subtitle || r.Kind == Preview),
+			"is of no use":                !t.timely(s.now) && !t.Stored,
 			"merges a failed utterance":   t.hasFailed() && len(r.Tickets) > 1,
 			"ignores the backoff":         s.now.Before(t.retryAt),
 			"has an unfinished utterance": t.speaking() && r.Kind != Preview && !s.server.Streaming,

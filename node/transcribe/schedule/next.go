@@ -28,7 +28,8 @@ func (q *Queue) hasSpareCapacity() bool { return 2*q.requests < q.window() }
 // ready reports whether a ticket itself can be sent, whatever the others do.
 func (q *Queue) ready(t *Ticket, now time.Time) bool {
 	delayed := t.Room.throttled(now) || now.Before(t.retryAt)
-	return t.waiting() && !delayed && (q.server.Streaming || !t.speaking())
+	useful := t.Stored || t.timely(now) // expire has not yet seen a ticket that this plan has overtaken
+	return t.waiting() && useful && !delayed && (q.server.Streaming || !t.speaking())
 }
 
 // order is the order in which the utterances of a room are sent.

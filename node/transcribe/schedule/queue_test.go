@@ -109,6 +109,24 @@ func TestOvertakenUtteranceIsSkipped(t *testing.T) {
 	}
 }
 
+func TestOvertakenUtteranceIsOnlySentForATranscript(t *testing.T) {
+	for name, server := range map[string]Server{
+		"backlog": {Concurrency: 4},
+		"passage": {Concurrency: 4, MaxPassage: maxPassage},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(server)
+			f.pace.last = slowRequest
+			f.add("a1", time.Second).Stored = false
+			f.add("a2", 0).Stored = false
+			f.wantSent(t, 0, "a2")
+			if f.describe(f.Plan(epoch).Expired...) != "a1" || !f.room.TakeSkipped() {
+				t.Error("want the overtaken utterance removed, and marked as skipped")
+			}
+		})
+	}
+}
+
 func TestFailuresOnlyPaceTheirOwnRoom(t *testing.T) {
 	f := newFixture(Server{Concurrency: 8})
 	a, b := f.add("a1", 0), f.add("b1", 0)
