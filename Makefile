@@ -271,11 +271,11 @@ ARCHES ?= amd64 arm64
 package: ## build a static tarball, a deb and an rpm in bin for each of ARCHES; VERSION=v1.2.3 overrides the version
 	@go run ./deploy/release -version '$(VERSION)' -out bin package $(ARCHES:%=linux/%)
 
-release: ## build reproducible archives, packages and SHA256SUMS in bin/release; PLATFORMS=linux/amd64 selects platforms
+release: ## build reproducible archives, packages and SHA256SUMS in bin/release; SIGNING_KEY=FINGERPRINT signs them, and PLATFORMS=linux/amd64 selects platforms
 	rm -rf bin/release
-	@go run ./deploy/release -version '$(VERSION)' -out bin/release release $(PLATFORMS)
+	@go run ./deploy/release -version '$(VERSION)' -signing-key '$(SIGNING_KEY)' -out bin/release release $(PLATFORMS)
 
-release-test: ## build the release of HEAD twice, inspect it, and hold a meeting on the package, a clone and an embedded node
+release-test: ## build the release of HEAD twice, verify its signature, inspect it, and hold a meeting on the package, a clone and an embedded node
 	@PLATFORMS='$(PLATFORMS)' deploy/release-test.sh
 
 vulnerabilities: ## report known vulnerabilities in the code that maille calls (requires access to the Go vulnerability database)

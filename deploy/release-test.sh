@@ -1,8 +1,9 @@
 #!/bin/bash
-# Builds the release of HEAD in two clones and compares the checksums, inspects every archive and package, and holds a
-# meeting on the unpacked deb, on a clone's own build, and on the program of docs/embed.md:
+# Builds the release of HEAD in two clones and compares the checksums, verifies the signature of the first, inspects
+# every archive and package, and holds a meeting on the unpacked deb, on a clone's own build, and on the program of
+# docs/embed.md:
 #   make release-test
-# It needs Linux with dpkg, rpm, cpio, jq, unzip, curl and python3-venv, and installs nothing on the system.
+# It needs Linux with dpkg, rpm, cpio, jq, unzip, curl, GnuPG and python3-venv, and installs nothing on the system.
 # PLATFORMS selects platforms, and must include this machine's. The second build starts with an empty build cache, which
 # costs minutes for each platform; with WARM=1 it only links and packs again.
 set -euo pipefail
@@ -10,7 +11,7 @@ shopt -s nullglob
 cd "$(dirname "$0")/.."
 fail() { echo "release-test: $*" >&2; exit 1; }
 title() { printf '\n=== %s\n' "$*"; }
-for program in dpkg-deb rpm rpm2cpio cpio jq unzip curl python3; do
+for program in dpkg-deb rpm rpm2cpio cpio jq unzip curl python3 gpg gpg-agent gpgv; do
 	command -v $program >/dev/null || fail "$program is not installed"
 done
 
@@ -24,8 +25,13 @@ if [ ! -e "$validator/installed" ]; then
 fi
 
 dir=$(mktemp -d) commit=$(git rev-parse HEAD) origin=file://$PWD arch=$(go env GOHOSTARCH) node=
-trap '[ -z "$node" ] || kill "$node" || true; rm -rf "$dir"' EXIT
+export GNUPGHOME=$dir/gnupg
+trap '[ -z "$node" ] || kill "$node" || true; gpgconf --kill gpg-agent || true; rm -rf "$dir"' EXIT
 cd "$dir"
+
+mkdir -m 700 "$GNUPGHOME"
+key=$(gpg --batch --quiet --status-fd 1 --passphrase '' --quick-generate-key release-test ed25519 sign 1d |
+	awk '$2 == "KEY_CREATED" { print $4 }')
 
 title "two builds"
 clone() { git -c advice.detachedHead=false clone --quiet --depth 1 "$origin" "$1"; }
@@ -34,11 +40,19 @@ second="another place/source" cache=$dir/cache
 umask 022
 clone maille
 (umask 077 && clone "$second")
-TZ=UTC0 make --silent -C maille release
-(umask 077 && TZ=NPT-5:45 GOCACHE=$cache GOFLAGS=-tags=netgo make --silent -C "$second" release)
+TZ=UTC0 make --silent -C maille release SIGNING_KEY="$key"
+(umask 077 && TZ=NPT-5:45 GOCACHE=$cache GOFLAGS=-tags=netgo make --silent -C "$second" release SIGNING_KEY=) |
+	tee second.log
+grep -q UNSIGNED second.log || fail "a release without a key does not say that it is unsigned"
 release=$dir/maille/bin/release
 diff "$release/SHA256SUMS" "$second/bin/release/SHA256SUMS" || fail "the builds differ"
 (cd "$release" && sha256sum --check --quiet SHA256SUMS && cat SHA256SUMS)
+
+title "signature"
+gpg --export "$key" >"$release/publisher.gpg"
+verify=$(awk '/^```$/ && code { exit } code; /^```sh$/ { code = 1 }' maille/docs/releases.md)
+[[ $verify == gpgv* ]] || fail "the first commands in docs/releases.md do not verify a release"
+(cd "$release" && sh -c "$verify") || fail "the manual's commands reject the release"
 
 title "contents"
 inspect() { # inspect BINARY DIRECTORY-OF-THE-MANUAL

@@ -1,16 +1,16 @@
 // Command release builds what maille is distributed as. The Makefile and the Dockerfile run it in the repository root:
 //
-//	release [-version VERSION] [-out DIR] ACTION [OS/ARCH...]
+//	release [-version VERSION] [-out DIR] [-signing-key FINGERPRINT] ACTION [OS/ARCH...]
 //
 // The actions are:
 //
 //	package  an archive for each platform and, with nfpm, a deb and an rpm for Linux
-//	release  the same, and SHA256SUMS
+//	release  the same, SHA256SUMS and, with a signing key, its signature
 //	image    the binary, licence, notices and SBOM for the container image
 //	effects  download the libraries for blur and the noise filter, which the actions above do too
 //	check    type-check the code and check the licences, without compiling
 //
-// The output depends only on the commit, the version and the Go release.
+// Apart from the signature, the output depends only on the commit, the version and the Go release.
 package main
 
 import (
@@ -19,7 +19,6 @@ import (
 	"flag"
 	"fmt"
 	"log"
-	"os"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -33,21 +32,26 @@ import (
 	"maille/node/web/effects"
 )
 
+// options holds the flags.
+type options struct{ version, out, signingKey string }
+
 func main() {
 	log.SetFlags(0)
 	log.SetPrefix("release: ")
-	override := flag.String("version", "", "version to use instead of the checkout's")
-	out := flag.String("out", "bin", "output directory")
+	var o options
+	flag.StringVar(&o.version, "version", "", "version to use instead of the checkout's")
+	flag.StringVar(&o.out, "out", "bin", "output directory")
+	flag.StringVar(&o.signingKey, "signing-key", "", "fingerprint of the GnuPG key that signs a release's checksums")
 	flag.Parse()
 	if flag.NArg() == 0 {
 		log.Fatal("specify an action: package, release, image, effects or check")
 	}
-	if err := run(flag.Arg(0), flag.Args()[1:], *override, *out); err != nil {
+	if err := run(flag.Arg(0), flag.Args()[1:], o); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func run(action string, names []string, override, out string) error {
+func run(action string, names []string, o options) error {
 	targets, err := parsePlatforms(names)
 	if err != nil {
 		return err
@@ -59,11 +63,16 @@ func run(action string, names []string, override, out string) error {
 		_, err := installEffects(effects.Dir, effects.Libraries)
 		return err
 	}
+	key, err := openSigningKey(o.signingKey)
+	if err != nil {
+		return err
+	}
 	checkout, err := version.FromGit(".")
-	if err != nil && override == "" && action != "image" { // a package without its commit's time would sort below its predecessors
+	// A package without its commit's time would sort below its predecessors.
+	if err != nil && o.version == "" && action != "image" {
 		return fmt.Errorf("cannot identify the commit: %w; outside a clone, specify a version:  make %s VERSION=%s", err, action, version.Release)
 	}
-	r, err := newRelease(checkout, override, out)
+	r, err := newRelease(checkout, o.version, o.out)
 	if err != nil {
 		return err
 	}
@@ -74,7 +83,11 @@ func run(action string, names []string, override, out string) error {
 	case "image":
 		return r.writeImageFiles(targets[0])
 	case "package", "release":
-		return r.writeAll(targets, action == "release")
+		sums, err := r.writeAll(targets)
+		if err != nil || action == "package" {
+			return err
+		}
+		return writeChecksums(r.out, sums, key)
 	}
 	return fmt.Errorf("unknown action %q", action)
 }
@@ -129,26 +142,22 @@ func newRelease(c version.Checkout, override, out string) (release, error) {
 	return r, nil
 }
 
-// writeAll writes the archives and packages, and prints their paths.
-func (r release) writeAll(targets []platform, checksums bool) error {
-	var sums []byte
+// writeAll writes the archives and packages, prints their paths, and returns the content of SHA256SUMS.
+func (r release) writeAll(targets []platform) (sums []byte, _ error) {
 	for _, p := range targets {
 		files, err := r.artefacts(p)
 		if err == nil {
 			err = writeTree(r.out, files)
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w", p, err)
+			return nil, fmt.Errorf("%s: %w", p, err)
 		}
 		for _, f := range files {
 			sums = fmt.Appendf(sums, "%x  %s\n", sha256.Sum256(f.data), f.path)
 			fmt.Println(filepath.Join(r.out, f.path))
 		}
 	}
-	if !checksums {
-		return nil
-	}
-	return os.WriteFile(filepath.Join(r.out, "SHA256SUMS"), sums, 0o644)
+	return sums, nil
 }
 
 // artefacts returns the archive and the packages of one platform.

@@ -154,7 +154,7 @@ func TestInvalidVersions(t *testing.T) {
 		}
 	}
 	t.Chdir(t.TempDir())
-	if err := run("package", nil, "", "bin"); err == nil || !strings.Contains(err.Error(), "VERSION=") {
+	if err := run("package", nil, options{out: "bin"}); err == nil || !strings.Contains(err.Error(), "VERSION=") {
 		t.Errorf("outside a clone: %v", err)
 	}
 }
