@@ -20,8 +20,11 @@ var clusterRules = []struct {
 }{
 	{`"maille/proto/meshrpc"`, []string{"node/agent", "node/whip"}, "call other nodes with a cluster.Method"},
 	{".OpenChannel(", []string{"node/agent", "node/webhook"}, "share state through a store.Table"},
-	{".Succession(", []string{"node/egress"}, "take over work with a store.Lease or Cluster.Inherits"},
+	{".Succession(", []string{"node/egress"}, takeoverAdvice},
+	{".Turn(", nil, takeoverAdvice},
 }
+
+const takeoverAdvice = "take over work with a store.Lease, Cluster.Inherits or Cluster.Designated"
 
 // ClusterAccess reports the features that break one of the clusterRules.
 func ClusterAccess(files []Source) (out []string) {

@@ -139,9 +139,11 @@ func TestAssigner(t *testing.T) {
 		defer s.shutdown()
 		record := &meshpb.Room{Serving: map[string]*meshpb.NodeList{"a": {Nodes: []string{"paris"}}, "b": {Nodes: []string{"lyon", "brest"}}}}
 		for _, want := range []string{"brest", "lyon", "paris", ""} {
-			time.Sleep(time.Second)
-			if got := s.node("nancy").agents.assigner(record); got != want {
-				t.Errorf("the assigner is %q, want %q", got, want)
+			time.Sleep(assignerDelay + time.Second)
+			for name, m := range s.nodes {
+				if got := m.agents.assigns(record); got != (name == want) {
+					t.Errorf("%s assigns: %v, but the assigner must be %q", name, got, want)
+				}
 			}
 			s.kill(want)
 		}
@@ -216,6 +218,28 @@ func TestLateWriteOfAnEarlierRun(t *testing.T) {
 		got := m.agents.run(key)
 		if later.Number != 2 || got.Job.Id != later.Job.Id || second.assigned.Load() != 1 || len(second.agents()) != 1 {
 			t.Errorf("%d assignments, agents %v, and the run is %v", second.assigned.Load(), second.agents(), got)
+		}
+	})
+}
+
+// A second assigner would offer the job again, and count a death against it.
+func TestBriefOutageKeepsTheAssigner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newFixture(t, "lyon", "paris")
+		defer s.shutdown()
+		p := s.addWorker("scribe", 1)
+		s.open("standup", "lyon", "paris")
+		time.Sleep(time.Minute)
+		s.net.Cut("lyon", "paris")
+		halfway := time.After(assignerDelay / 2)
+		s.node("paris").dispatch("standup", "scribe") // blocks for 1 s without a quorum
+		<-halfway
+		if p.offers.Load() != 0 {
+			t.Error("paris assigned a job as soon as it suspected lyon")
+		}
+		time.Sleep(assignerDelay + passInterval)
+		if p.assigned.Load() != 1 {
+			t.Errorf("%d assignments after the delay, want 1", p.assigned.Load())
 		}
 	})
 }

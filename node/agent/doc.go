@@ -12,7 +12,7 @@
 //  4. dispatch.go: Service.create stores a backend's dispatch. Dispatches that are part of a room's settings are in the
 //     room's record.
 //  5. pass.go: Service.reconcile runs every second, and shortly after each change. Each node handles the rooms for which
-//     Service.assigner picks it. jobplan.Steps returns the jobs that need a worker.
+//     Service.assigns is true. jobplan.Steps returns the jobs that need a worker.
 //  6. assign.go: Service.offerInTurn offers the job to one worker at a time, least loaded first. Before the first
 //     offer, a run of the job is stored.
 //  7. offer.go: Service.Offer runs on the worker's node and sends the offer to the worker. If the worker accepts the
@@ -32,8 +32,8 @@
 // serving its worker, and the job is not restarted after the second.
 //
 // If the node that assigns a room's jobs fails, its successor continues from the stored runs. Dispatches and runs are
-// provisional entries in node/store, so none of this needs a quorum. The assigner holds no store.Lease, because it
-// follows from the nodes in the room's record, and a lease would cost every room a write.
+// provisional entries in node/store, so none of this needs a quorum. Assigning is a cluster.Chore among the nodes in
+// the room's record, because a store.Lease would cost every room a write.
 //
 // # After a takeover
 //

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/agent/jobplan"
+	"maille/node/cluster"
 	"maille/node/room"
 	"maille/node/room/sid"
 	"maille/placement/state"
@@ -26,6 +27,10 @@ type observation struct {
 // orphanTimeout is how long a room must be unknown before its dispatches and jobs are ended. A new leader may not yet
 // have applied the log entry that created the room.
 const orphanTimeout = 3 * time.Second
+
+// assignerDelay is how long a room's assigner must be down before the next node replaces it. A replacement gives up
+// the offers in progress, and counts a death against their jobs. New jobs wait meanwhile, so the delay is short.
+const assignerDelay = 2 * time.Second
 
 // panicBackoff is how long a room is skipped after it has caused a panic, which would otherwise recur in every pass.
 const panicBackoff = time.Minute
@@ -72,7 +77,7 @@ func (s *Service) reconcile() {
 		return
 	}
 	for record := range s.deps.Raft.State().RoomsOn(s.deps.Cluster.Self()) {
-		if _, skip := s.suspended[record.Sid]; skip || s.assigner(record) != s.deps.Cluster.Self() {
+		if _, skip := s.suspended[record.Sid]; skip || !s.assigns(record) {
 			continue
 		}
 		err := s.deps.Faults.Unit(fault.AgentJob, nil, "room", record.Name).Do(func() {
@@ -87,10 +92,13 @@ func (s *Service) reconcile() {
 	}
 }
 
-// assigner returns the node that assigns a room's jobs, or "". It is one of the nodes that serve the room, because they
+// assigns reports whether this node is a room's assigner. Only the nodes that serve the room are eligible, because they
 // know the participants.
-func (s *Service) assigner(record *meshpb.Room) string {
-	return s.deps.Cluster.Successor(state.ServingNodes(record))
+func (s *Service) assigns(record *meshpb.Room) bool {
+	serving := state.ServingNodes(record)
+	return s.deps.Cluster.Designated(cluster.Chore{
+		Delay: assignerDelay, Eligible: func(node string) bool { return slices.Contains(serving, node) },
+	})
 }
 
 func (p *pass) reconcileRoom(record *meshpb.Room) {

@@ -39,7 +39,7 @@ func TestBrokenLinkIsNotAFailure(t *testing.T) {
 		net.Cut("a", "b")
 		for range 50 {
 			time.Sleep(100 * time.Millisecond)
-			if got := nodes["b"].Successor(all); got != "a" {
+			if got := nodes["b"].Succession(all)[0]; got != "a" {
 				t.Fatalf("successor is %s while c still hears a", got)
 			}
 		}
@@ -65,8 +65,8 @@ func TestLastNodeTakesOverWithoutWitnesses(t *testing.T) {
 		net.Stop("a")
 		net.Stop("b")
 		time.Sleep(100 * time.Millisecond)
-		if got := nodes["c"].Successor([]string{"a", "b", "c", "unknown"}); got != "c" {
-			t.Errorf("successor is %q", got)
+		if got := nodes["c"].Succession([]string{"a", "b", "c", "unknown"}); !slices.Equal(got, []string{"c"}) {
+			t.Errorf("succession is %v", got)
 		}
 		if len(changed) != 4 {
 			t.Errorf("%d notifications, want one per link and one per failure", len(changed))

@@ -4,6 +4,7 @@
 //     peers for their evidence. Whether this node itself is cut off is a different question, for package health.
 //   - successor.go: Cluster.Succession orders the nodes that take over work, and a Takeover says how long each waits.
 //     store.Lease builds on both. Copies, such as a room's standby, are spread by package rendezvous instead.
+//   - chore.go: Cluster.Designated picks one node for recurring work that keeps no state.
 //   - call.go: Method.Call is a typed request to another node.
 //   - channel.go: Cluster.OpenChannel sends state to peers, with back pressure.
 //

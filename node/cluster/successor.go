@@ -7,17 +7,9 @@ import (
 	"maille/mesh/view"
 )
 
-// Successor returns the node that should take over a task: the Alive candidate whose name sorts first, or "" if there
-// is none. Nodes that agree on the candidates choose the same successor without exchanging messages. v1.2.0 and
-// earlier sort by name, so the order must not change while they can be in the cluster.
-func (c *Cluster) Successor(candidates []string) string {
-	if line := c.Succession(candidates); len(line) > 0 {
-		return line[0]
-	}
-	return ""
-}
-
-// Succession returns the candidates that are Alive, in takeover order.
+// Succession returns the candidates that are Alive, in takeover order. Nodes that agree on the candidates arrive at the
+// same order without exchanging messages. v1.2.0 and earlier sort by name, so the order must not change while they can
+// be in the cluster.
 func (c *Cluster) Succession(candidates []string) []string {
 	line := slices.DeleteFunc(slices.Clone(candidates), func(node string) bool { return !c.Health(node).Alive() })
 	slices.Sort(line)
@@ -68,7 +60,7 @@ func (t Takeover) Wait(turn int) time.Duration {
 }
 
 // Inherits reports whether this node must now finish what a node has left. It is for work that is done in one step, and
-// that two nodes may both do. Other work needs a lease from package store.
+// that two nodes may both do. Other work is a Chore, or needs a lease from package store.
 func (c *Cluster) Inherits(node string, t Takeover) bool {
 	h := c.Health(node)
 	return !h.Alive() && h.DownFor(t.Wait(c.Turn(c.Nodes())), time.Now())

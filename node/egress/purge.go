@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"maille/node/cluster"
 	"maille/node/egress/storage"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -15,6 +16,9 @@ const (
 	// is also how long a recording waits for its storage. The chunks are playable on their own.
 	chunkRetention = 7 * 24 * time.Hour
 	purgeInterval  = time.Hour
+	// purgeDelay is the Delay of the chores in buckets. It must not exceed the wait for the first purge, or a node that
+	// starts while a peer is down would skip them for a purgeInterval.
+	purgeDelay = linkTimeout
 	// leftoverTTL is how long the cluster remembers which chunks to delete. It exceeds chunkRetention in case the
 	// storage is unavailable when they expire.
 	leftoverTTL = chunkRetention + 2*24*time.Hour
@@ -64,15 +68,15 @@ func (p *purger) active(name string) bool {
 
 // resolve has one node salvage the chunks that an ended recording left in its bucket, or delete them once they expire.
 func (p *purger) resolve(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo) {
-	nodes, self := p.cluster.Nodes(), p.cluster.Self()
 	if p.topology.clockOf(rec).now().Sub(time.Unix(0, info.EndedAt)) >= chunkRetention {
-		if p.cluster.Successor(nodes) == self {
+		if p.cluster.Designated(cluster.Chore{Delay: purgeDelay}) {
 			p.purgeBucket(ctx, rec, info)
 		}
 		return
 	}
+	inRegion := func(node string) bool { return p.topology.mayProcess(rec, info, node) }
 	planned, err := p.workspace.plan(info)
-	if err != nil || planned.S3 == nil || p.cluster.Successor(p.topology.inRegion(rec, info, nodes)) != self {
+	if err != nil || planned.S3 == nil || !p.cluster.Designated(cluster.Chore{Delay: purgeDelay, Eligible: inRegion}) {
 		return
 	}
 	for file := range currentFile(rec, info) + 1 {

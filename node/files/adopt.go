@@ -42,7 +42,7 @@ func (s *Service) scan() *adminpb.Problem {
 		if _, err := os.Stat(storage.DefaultDir(s.deps.Config)); errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
-	} else if !s.deps.Config.Meetings.On() || c.Successor(c.Nodes()) != c.Self() { // an application's bucket may be write-only
+	} else if !s.deps.Config.Meetings.On() || !c.Designated(sweepChore) { // an application's bucket may be write-only
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, scanTimeout)

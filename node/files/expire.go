@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"maille/node/cluster"
 	"maille/node/store"
 	adminpb "maille/proto/admin"
 	filespb "maille/proto/files"
@@ -20,6 +21,10 @@ const (
 	// removeTimeout limits the removal of one file, including the retries of the S3 client.
 	removeTimeout = 30 * time.Second
 )
+
+// sweepChore is the part of a sweep that one node does for all: the bucket, and the report of stranded files. Its delay
+// is below firstSweepDelay, so that a node's first sweep includes the bucket even if a peer is down.
+var sweepChore = cluster.Chore{Delay: 5 * time.Second}
 
 // changedRooms holds the keys of the rooms that need a sweep before the next one of the whole index.
 type changedRooms struct {
@@ -60,8 +65,19 @@ func (s *Service) onChange(key string) {
 func (s *Service) expire() {
 	timer := time.NewTimer(firstSweepDelay)
 	defer timer.Stop()
+	var checkDesignation <-chan time.Time
+	if s.bucket != nil {
+		checkDesignation = time.Tick(sweepChore.Delay)
+	}
+	designated := true // the first sweep is due in any case
 	for {
 		select {
+		case <-checkDesignation:
+			before := designated
+			designated = s.deps.Cluster.Designated(sweepChore)
+			if designated && !before { // no node has removed what was deleted during the delay
+				s.sweep(s.index.List(""))
+			}
 		case <-s.changed.wake:
 			for room := range s.changed.take() {
 				s.sweep(s.index.List(room))
@@ -83,7 +99,7 @@ func (s *Service) expire() {
 // stores reports whether this node maintains a copy: it is on this node's disk, or this node sweeps the bucket.
 func (s *Service) stores(f *filespb.File) bool {
 	c := s.deps.Cluster
-	return f.Node == c.Self() || f.Node == "" && c.Successor(c.Nodes()) == c.Self()
+	return f.Node == c.Self() || f.Node == "" && c.Designated(sweepChore)
 }
 
 // sweep takes all entries of some rooms. It reports whether it did everything for which this node is responsible.

@@ -37,7 +37,7 @@ func (s *Service) problems() (out []*adminpb.Problem) {
 		}
 	}
 	c, sole := s.deps.Cluster, s.trouble.sole.Load()
-	if sole == nil || c.Successor(c.Nodes()) != c.Self() { // one node reports for all
+	if sole == nil || !c.Designated(sweepChore) { // one node reports for all
 		return out
 	}
 	for _, node := range slices.Sorted(maps.Keys(*sole)) {

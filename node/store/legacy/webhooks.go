@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"maille/node/cluster"
 	"maille/node/webhook"
 )
 
@@ -95,8 +96,11 @@ func (w *Webhooks) takeOver() {
 			return
 		case <-tick.C:
 		}
+		// An adopted entry stays pending until it is delivered, so with Cluster.Inherits every node would adopt it in
+		// turn while the backend is down.
 		w.adopt(func(node string) bool {
-			return c.Health(node).DownFor(takeoverDelay, time.Now()) && c.Successor(c.Nodes()) == c.Self()
+			failed := c.Health(node).DownFor(takeoverDelay, time.Now())
+			return failed && c.Designated(cluster.Chore{Delay: takeoverDelay})
 		})
 	}
 	w.mu.Lock()

@@ -259,6 +259,21 @@ func TestEntriesOfFailedNodeAreAdopted(t *testing.T) {
 	}
 }
 
+// agen is first in order, so it has taken over the events of brest. Losing it briefly must not duplicate them.
+func TestBriefOutageCausesNoSecondAdoption(t *testing.T) {
+	runHooks(t, func(t *testing.T, f *hookFixture) {
+		f.startOld("agen")
+		old := f.startOld("brest")
+		f.startHooks("lyon")
+		old.writeHook("webhook/brest/mf3k2a9c/1", oldValue("EV_1", time.Now()))
+		f.Stop("brest")
+		f.expectAfter(time.Minute)
+		f.Cut("agen", "lyon")
+		f.expectAfter(takeoverDelay - time.Second)
+		f.expectAfter(3*time.Second, "EV_1")
+	})
+}
+
 func TestMirrorKeepsOldLimits(t *testing.T) {
 	runHooks(t, func(t *testing.T, f *hookFixture) {
 		f.startHooks("paris")
