@@ -76,7 +76,7 @@ jobs:
             packages: chromium firefox-esr pulseaudio ffmpeg iproute2 nftables conntrack
           - target: vulnerabilities
           - target: release-test
-            packages: rpm cpio jq unzip python3-venv
+            packages: rpm cpio jq unzip python3-venv gpg gpg-agent gpgv
     uses: ./.github/workflows/check.yml
     with:
       name: ${{ matrix.target }}
