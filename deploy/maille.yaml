@@ -373,11 +373,24 @@ webhook:
 # Audit log of who did what, with a hash on each line; see maille audit verify.
 audit:
   # Directory for the audit log, which records joins, leaves and changes made through the
-  # server API. Empty disables the audit log.
+  # server API. Empty means that no files are written.
   # dir: /var/log/maille/audit
   # How IP addresses are logged: masked or full. Masked addresses are truncated to /24 for
   # IPv4 and /48 for IPv6.
   addresses: masked
+  # Where to send the audit log, with or without audit.dir: journal, syslog (/dev/log),
+  # unix:///PATH, or a syslog collector at udp://HOST, tcp://HOST or tls://HOST. The default
+  # port is 514, or 6514 for TLS.
+  # forward: tls://logs.example.org
+  # Syslog facility of forwarded lines: authpriv, auth, daemon, user, or local0 to local7.
+  facility: authpriv
+  # PEM file with the CAs that may sign the collector's certificate. Empty means the system's
+  # CAs.
+  # tls_ca: /etc/maille/logs-ca.crt
+  # PEM file with a client certificate for the collector. It is reloaded when it changes.
+  # tls_cert: /etc/maille/logs.crt
+  # PEM file with the client certificate's private key.
+  # tls_key: /etc/maille/logs.key
 
 # Session history, stored in data_dir. It is personal data.
 history:
@@ -399,7 +412,7 @@ record:
   # means no limit.
   longest_s: 0
 
-  # Default storage. Its bucket, prefix and endpoint must be identical on all nodes.
+  # Default storage. Its bucket, prefix, endpoint and encryption must be identical on all nodes.
   s3:
     # Bucket for recordings whose request names no storage, or names this bucket without
     # credentials. Empty means that there is no default bucket.
@@ -421,6 +434,12 @@ record:
     # Use temporary credentials of an IAM role instead of an access key: from a web identity
     # token, a container credentials endpoint or the instance metadata service.
     role: false
+    # Server-side encryption of every object that the node writes to the bucket: sse-s3 or
+    # sse-kms. A write fails unless the store confirms it. Empty leaves encryption to the
+    # bucket's own settings.
+    # encryption: sse-s3
+    # ID, ARN or alias of the KMS key for sse-kms. Empty means the store's default key.
+    # kms_key_id: alias/meetings
 
 # Subtitles, transcripts and minutes from your own servers; see docs/subtitles.md.
 transcribe:

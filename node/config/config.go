@@ -102,18 +102,6 @@ type Capacity struct {
 	Calls    uint32 `yaml:"calls"`
 }
 
-// Audit configures the audit log.
-type Audit struct {
-	Dir       string `yaml:"dir"`
-	Addresses string `yaml:"addresses"` // Masked or Full
-}
-
-// Values of Audit.Addresses.
-const (
-	Masked = "masked"
-	Full   = "full"
-)
-
 // Links configures the links between nodes.
 type Links struct {
 	Media string `yaml:"media"` // Auto or QUIC, which mean the same
@@ -150,7 +138,7 @@ func Default() Config {
 		Admin:    "127.0.0.1:6789",
 		// The timeouts are the defaults of LiveKit's server.
 		Room:            Room{EmptyTimeoutS: 300, DepartureTimeoutS: 20, Loudest: audio.Default},
-		Audit:           Audit{Addresses: Masked},
+		Audit:           Audit{Addresses: Masked, Facility: defaultFacility},
 		History:         History{RetentionDays: 7, MaxSizeMB: 4096},
 		SIP:             SIP{MediaPorts: "10000-19999", Language: "en", WaitS: 900},
 		Meetings:        defaultMeetings,

@@ -44,8 +44,8 @@ func Fields() []Field { return fields }
 
 var fields = slices.Concat(
 	nodeFields, httpsFields, meshFields, roomFields, audioFields, limitFields, ingressFields, featureFields,
-	historyFields, recordFields, transcribeFields, meetingsFields, signInFields, brandFields, accessibilityFields,
-	securityTxtFields, sipAndLogFields,
+	auditFields, historyFields, recordFields, transcribeFields, meetingsFields, signInFields, brandFields,
+	accessibilityFields, securityTxtFields, sipAndLogFields,
 )
 
 var nodeFields = []Field{
@@ -278,14 +278,6 @@ var featureFields = []Field{
 		Key: "webhook.events", Example: "room_started, room_finished, egress_updated, egress_ended", ptr: func(c *Config) any { return &c.Webhook.Events },
 		Doc: "Events to send. Empty means all events that LiveKit's server sends, which excludes\ntranscript_ready, minutes_ready and minutes_failed.",
 	},
-	{
-		Key: "audit.dir", Example: "/var/log/maille/audit", ptr: func(c *Config) any { return &c.Audit.Dir },
-		Doc: "Directory for the audit log, which records joins, leaves and changes made through the\nserver API. Empty disables the audit log.",
-	},
-	{
-		Key: "audit.addresses", Example: "masked", ptr: func(c *Config) any { return &c.Audit.Addresses },
-		Doc: "How IP addresses are logged: masked or full. Masked addresses are truncated to /24 for\nIPv4 and /48 for IPv6.",
-	},
 }
 
 var sipAndLogFields = []Field{
@@ -355,11 +347,11 @@ var sections = map[string]string{
 	"meetings":       "Built-in meeting service. Use the same settings on all nodes.",
 	"meetings.brand": "Name, look and links of the service.",
 	"meetings.oidc":  "Sign-in by OpenID Connect.",
+	"record.s3":      "Default storage. Its bucket, prefix, endpoint and encryption must be identical on all nodes.",
+	"record":         "Recordings. Composite recordings of several participants require ffmpeg on this node.",
 
 	"meetings.accessibility": "The accessibility status and statement.",
 	"meetings.security_txt":  "The file /.well-known/security.txt (RFC 9116).",
-	"record.s3":      "Default storage. Its bucket, prefix and endpoint must be identical on all nodes.",
-	"record":         "Recordings. Composite recordings of several participants require ffmpeg on this node.",
 
 	"transcribe":         "Subtitles, transcripts and minutes from your own servers; see docs/subtitles.md.",
 	"transcribe.minutes": "The language model that summarises transcripts.",

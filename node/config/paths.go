@@ -10,7 +10,7 @@ func (c *Config) paths() []*string {
 	paths := []*string{
 		&c.DataDir, &c.CertsDir, &c.HTTPS.Cert, &c.HTTPS.Key, &c.TURN.Cert, &c.TURN.Key, &c.Audit.Dir, &c.Record.Dir,
 		&c.SIP.Cert, &c.SIP.Key, &c.SIP.Sentences, &c.Meetings.Brand.Logo, &c.Transcribe.EngineDir,
-		&c.Transcribe.Minutes.ModelDir,
+		&c.Transcribe.Minutes.ModelDir, &c.Audit.TLSCA, &c.Audit.TLSCert, &c.Audit.TLSKey,
 	}
 	for i := range c.Meetings.Brand.Backgrounds {
 		paths = append(paths, &c.Meetings.Brand.Backgrounds[i])

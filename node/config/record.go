@@ -28,7 +28,15 @@ type S3 struct {
 	AccessKey      string `yaml:"access_key"`
 	Secret         string `yaml:"secret"`
 	Role           bool   `yaml:"role"`
+	Encryption     string `yaml:"encryption"` // SSES3, SSEKMS or ""
+	KMSKeyID       string `yaml:"kms_key_id"`
 }
+
+// Values of S3.Encryption.
+const (
+	SSES3  = "sse-s3"
+	SSEKMS = "sse-kms"
+)
 
 var recordFields = []Field{
 	{
@@ -71,6 +79,17 @@ var recordFields = []Field{
 		Key: "record.s3.role", Example: "true", ptr: func(c *Config) any { return &c.Record.S3.Role },
 		Doc: "Use temporary credentials of an IAM role instead of an access key: from a web identity\ntoken, a container credentials endpoint or the instance metadata service.",
 	},
+	{
+		Key: "record.s3.encryption", Example: "sse-s3", ptr: func(c *Config) any { return &c.Record.S3.Encryption },
+		Doc: "Server-side encryption of every object that the node writes to the bucket: sse-s3 or\n" +
+			"sse-kms. A write fails unless the store confirms it. Empty leaves encryption to the\n" +
+			"bucket's own settings.",
+	},
+	{
+		Key: "record.s3.kms_key_id", Example: "alias/meetings",
+		ptr: func(c *Config) any { return &c.Record.S3.KMSKeyID },
+		Doc: "ID, ARN or alias of the KMS key for sse-kms. Empty means the store's default key.",
+	},
 }
 
 func (v *validation) s3() {
@@ -90,7 +109,15 @@ func (v *validation) s3() {
 	if s.Endpoint != "" && !validEndpoint(s.Endpoint) { // not quoted, because it may contain a password
 		v.invalid("record.s3.endpoint", "must be an http:// or https:// URL without credentials or a query")
 	}
-	for _, f := range [][2]string{{"region", s.Region}, {"access_key", s.AccessKey}, {"secret", s.Secret}} {
+	switch {
+	case s.Encryption != "" && s.Encryption != SSES3 && s.Encryption != SSEKMS:
+		v.invalid("record.s3.encryption", "%q must be sse-s3, sse-kms or empty", s.Encryption)
+	case s.KMSKeyID != "" && s.Encryption != SSEKMS:
+		v.invalid("record.s3.kms_key_id", "has no effect unless record.s3.encryption is sse-kms")
+	}
+	for _, f := range [][2]string{
+		{"region", s.Region}, {"access_key", s.AccessKey}, {"secret", s.Secret}, {"kms_key_id", s.KMSKeyID},
+	} {
 		if strings.TrimSpace(f[1]) != f[1] || strings.ContainsFunc(f[1], unicode.IsControl) {
 			v.invalid("record.s3."+f[0], "contains a line break, or starts or ends with a space")
 		}

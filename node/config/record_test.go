@@ -20,6 +20,12 @@ func TestS3(t *testing.T) {
 		"bucket: meetings, secret: hunter2":                          "MAILLE_RECORD_S3_ACCESS_KEY",
 		`bucket: meetings, access_key: a, secret: "hunter2\r"`:       "record.s3.secret contains a line break",
 		"bucket: meetings, access_key: a, secret: b, role: true":     "cannot be combined",
+
+		"bucket: meetings, role: true, encryption: sse-s3":                 "",
+		"bucket: meetings, role: true, encryption: sse-kms, kms_key_id: k": "",
+		"bucket: meetings, role: true, encryption: AES256":                 "must be sse-s3, sse-kms or empty",
+		"bucket: meetings, role: true, encryption: sse-s3, kms_key_id: k":  "kms_key_id has no effect",
+		"encryption: sse-s3": "record.s3.bucket is empty",
 	} {
 		c, err := Parse("maille.yaml", []byte(full+"record: {s3: {"+text+"}}"))
 		if err != nil {

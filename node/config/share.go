@@ -16,7 +16,7 @@ import (
 var perNodeKeys = []string{
 	"name", "region", "certs_dir", "bind", "signal_bind", "advertise", "advertise_extra", "advertise_stun", "public_url", "https.domain", "https.cert", "https.key",
 	"turn.", "sip.tls_port", "sip.cert", "sip.key", "admin", "metrics", "dev", "seeds", "bootstrap_expect",
-	"bandwidth_mbit", "capacity.memory_mb", "capacity.encoders", "capacity.calls",
+	"bandwidth_mbit", "capacity.memory_mb", "capacity.encoders", "capacity.calls", "audit.tls_cert", "audit.tls_key",
 }
 
 // meshKeys lists the settings that a new node takes from its join token and from the mesh, regardless of its
@@ -28,7 +28,7 @@ var meshKeys = []string{
 // identicalKeys lists the settings that must be identical on all nodes.
 var identicalKeys = []string{
 	"keys", "gossip_keys", "room_regions", "webhook.", "scopes", "unscoped_keys", "room.auto_create", "room.enabled_codecs", "room.room_configurations",
-	"record.s3.bucket", "record.s3.prefix", "record.s3.endpoint",
+	"record.s3.bucket", "record.s3.prefix", "record.s3.endpoint", "record.s3.encryption",
 }
 
 // containsKey reports whether list contains key or its section.
@@ -90,8 +90,12 @@ func (c Config) Fingerprints() map[string]string {
 // Unshared returns the keys that are set in c and omitted by Share, but that a new node may need.
 func (c Config) Unshared() (keys []string) {
 	d := Default()
+	needed := []string{
+		"public_url", "https.domain", "https.cert", "https.key", "turn.", "sip.tls_port", "sip.cert", "sip.key",
+		"audit.tls_cert", "audit.tls_key",
+	}
 	for _, f := range fields {
-		if containsKey([]string{"public_url", "https.domain", "https.cert", "https.key", "turn.", "sip.tls_port", "sip.cert", "sip.key"}, f.Key) && !equalIn(f, &c, &d) {
+		if containsKey(needed, f.Key) && !equalIn(f, &c, &d) {
 			keys = append(keys, f.Key)
 		}
 	}

@@ -33,6 +33,7 @@ func (c Config) Validate() error {
 	v.secrets()
 	v.cluster()
 	v.networks()
+	v.audit()
 	v.logging()
 	v.rooms()
 	v.codecs()
@@ -284,9 +285,6 @@ func (v *validation) cluster() {
 }
 
 func (v *validation) logging() {
-	if a := v.c.Audit.Addresses; a != Masked && a != Full {
-		v.invalid("audit.addresses", "%q must be masked or full", a)
-	}
 	if _, ok := logLevels[v.c.LogLevel]; !ok {
 		v.invalid("log_level", "%q must be debug, info, warn or error", v.c.LogLevel)
 	}
