@@ -22,6 +22,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"maille/node/feature"
 	"maille/proto/livekit"
 )
 
@@ -33,6 +34,8 @@ type weed struct {
 	port  int // of the S3 API; the master, the volume server and the filer use the next three
 	proxy *httptest.Server
 	admin *minio.Client
+	// configure, if not nil, changes the dependencies of the nodes that mesh starts.
+	configure func(name string, d *feature.Deps)
 
 	mu     sync.Mutex // guards the fields below
 	cmd    *exec.Cmd  // nil while the server is stopped
@@ -42,11 +45,11 @@ type weed struct {
 	before func(r *http.Request)
 }
 
-// identities defines one access key with full access and one that is write-only.
+// identities defines one access key with full access and one that is write-only, and a KMS that creates its keys.
 const identities = `{"identities": [
 	{"name": "all", "credentials": [{"accessKey": "all", "secretKey": "secret"}], "actions": ["Admin", "Read", "Write", "List", "Tagging"]},
 	{"name": "writer", "credentials": [{"accessKey": "writer", "secretKey": "secret"}], "actions": ["Write"]}
-]}`
+], "kms": {"default_provider": "local", "providers": {"local": {"type": "local", "enableOnDemandCreate": true}}}}`
 
 // weedsStarted gives each server its own ports, because the tests mostly wait for them, and run in parallel.
 var weedsStarted atomic.Int32
@@ -197,7 +200,7 @@ func (w *cuttableDialer) cut() {
 
 // mesh starts nodes that use the server.
 func (s *weed) mesh(names ...string) *mesh {
-	m := &mesh{t: s.t, dir: s.t.TempDir(), upload: &livekit.S3Upload{
+	m := &mesh{t: s.t, dir: s.t.TempDir(), configure: s.configure, upload: &livekit.S3Upload{
 		Endpoint: s.proxy.URL, Bucket: "meetings", AccessKey: "all", Secret: "secret", Region: "eu", ForcePathStyle: true,
 	}, connect: func(string) (dialFunc, func()) {
 		w := new(cuttableDialer)

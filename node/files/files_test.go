@@ -26,6 +26,7 @@ import (
 	"maille/node/cluster/clustertest"
 	"maille/node/config"
 	"maille/node/egress"
+	"maille/node/egress/storage/storagetest"
 	"maille/node/feature"
 	"maille/node/store/storetest"
 	adminpb "maille/proto/admin"
@@ -91,7 +92,7 @@ func (f *fixture) startBucket() {
 	}
 	ln, err := f.sim.Host("store", "eu", "10.0.0.1").Listen("tcp", ":9000")
 	f.must(err)
-	store := gofakes3.New(f.bucket).Server()
+	store := storagetest.RequireEncryption(f, "AES256", "", gofakes3.New(f.bucket).Server())
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if f.denied.Load() {
 			http.Error(w, "<Error><Code>AccessDenied</Code></Error>", http.StatusForbidden)
@@ -118,6 +119,7 @@ func (f *fixture) start(name string) {
 	}
 	if f.bucket != nil {
 		d.Config.Record.S3 = config.S3{Bucket: "meetings", Prefix: "all", Endpoint: "http://10.0.0.1:9000", Region: "eu", AccessKey: "key", Secret: "secret"}
+		d.Config.Record.S3.Encryption = config.SSES3
 	}
 	s, err := New(d)
 	f.must(err)

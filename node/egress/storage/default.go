@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
 
 	"maille/node/config"
 	"maille/node/limits/destination"
@@ -27,6 +28,7 @@ type Default struct {
 	cfg         config.S3
 	at          *url.URL
 	credentials *credentials.Credentials // nil if there are none
+	encryption  *encryption              // nil unless record.s3.encryption is set
 }
 
 // NewDefault returns nil if cfg has no bucket. It sends no requests: the credentials of a role are fetched with dial when
@@ -41,7 +43,11 @@ func NewDefault(cfg config.S3, dial destination.Dial, log *slog.Logger) (*Defaul
 	}
 	cfg.Region = cmp.Or(cfg.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
 	cfg.Prefix = confine(cfg.Prefix)
-	return &Default{cfg, at, nodeCredentials(cfg, dial, log)}, nil
+	encryption, err := newEncryption(cfg, log)
+	if err != nil {
+		return nil, err
+	}
+	return &Default{cfg, at, nodeCredentials(cfg, dial, log), encryption}, nil
 }
 
 // Covers reports whether a request's destination stands for the default bucket: it has no credentials, and names no other
@@ -51,7 +57,24 @@ func (d *Default) Covers(to *livekit.S3Upload) bool {
 		return false
 	}
 	at, err := endpoint(to.Endpoint)
-	return to.Endpoint == "" || err == nil && strings.EqualFold(at.Host, d.at.Host) && at.Path == d.at.Path
+	return to.Endpoint == "" || err == nil && d.hasEndpoint(at)
+}
+
+func (d *Default) hasEndpoint(at *url.URL) bool {
+	return strings.EqualFold(at.Host, d.at.Host) && at.Path == d.at.Path
+}
+
+// encryptionOf returns the node's encryption setting if a bucket is the default one, whoever's credentials write to it.
+// Another bucket gets nil, because its store may not know the node's key, or support encryption.
+func (d *Default) encryptionOf(bucket string, at *url.URL) *encryption {
+	if d == nil || bucket != d.cfg.Bucket {
+		return nil
+	}
+	onAWS := s3utils.IsAmazonEndpoint(*at) && s3utils.IsAmazonEndpoint(*d.at) // its endpoints share bucket names
+	if !onAWS && !d.hasEndpoint(at) {
+		return nil
+	}
+	return d.encryption
 }
 
 // URL identifies the directory that the node writes to.

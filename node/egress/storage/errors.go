@@ -26,6 +26,8 @@ var retryableCodes = []string{
 	"RequestTimeout", "RequestTimeTooSkewed", "SlowDown", "OperationAborted", "ConditionalRequestConflict", "TooManyRequests", "Throttling", "TemporaryRedirect",
 	// The store lost the parts uploaded earlier, or received them incomplete.
 	"NoSuchUpload", "InvalidPart", "InvalidPartOrder", "IncompleteBody", "BadDigest", "XAmzContentSHA256Mismatch",
+	// With SSE-KMS, each read and write also counts against the request quota of the KMS.
+	"ThrottlingException", "KMS.ThrottlingException", "KMS.KMSInternalException",
 }
 
 // isPermanent reports whether an error is permanent. All other errors are worth retrying.
@@ -96,6 +98,9 @@ var advice = map[string]string{
 	"InvalidTag":                         "the store does not accept s3.tagging",
 	"InvalidToken":                       "s3.session_token is no longer valid",
 	"KeyTooLongError":                    "the file path is too long for the store",
+	"KMS.DisabledException":              "the KMS key is disabled",
+	"KMS.KMSInvalidStateException":       "the KMS key is unusable, or about to be deleted",
+	"KMS.NotFoundException":              "the KMS key does not exist in the bucket's region",
 	"MetadataTooLarge":                   "s3.metadata is too large for the store",
 	"MethodNotAllowed":                   "check s3.endpoint",
 	"NoSuchBucket":                       "the bucket does not exist; create it or correct s3.bucket",
@@ -144,6 +149,7 @@ func (s *S3) explain(err error) error {
 	if resp.Code == "AccessDenied" && s.to.Tagging != "" {
 		hint += ", and s3:PutObjectTagging for s3.tagging"
 	}
+	hint += s.encryption.advice(resp.Code)
 	switch {
 	case s.isDefault:
 		hint = nodeSettings.Replace(hint)

@@ -55,17 +55,18 @@ type Bucket struct {
 // S3 stores a recording in a bucket. The chunks are objects stored next to the final file. If the bucket is
 // unresponsive or busy, operations are retried until their context is done.
 type S3 struct {
-	cfg       Bucket
-	to        *livekit.S3Upload
-	client    *minio.Client
-	once      *minio.Client // does not retry requests
-	transport *transport
-	at        *url.URL
-	virtual   bool // the bucket name is part of the host name
-	tags      map[string]string
-	prefix    string // key prefix of the chunks
-	isDefault bool
-	updates   updates
+	cfg        Bucket
+	to         *livekit.S3Upload
+	client     *minio.Client
+	once       *minio.Client // does not retry requests
+	transport  *transport
+	at         *url.URL
+	virtual    bool // the bucket name is part of the host name
+	tags       map[string]string
+	prefix     string // key prefix of the chunks
+	isDefault  bool
+	updates    updates
+	encryption *encryption // nil leaves encryption to the bucket
 }
 
 const (
@@ -107,7 +108,7 @@ func OpenS3(cfg Bucket) (*S3, error) {
 	if s.transport, err = newTransport(cfg, s.at.Scheme == "https"); err != nil {
 		return nil, err
 	}
-	s.virtual = virtual(cfg, s.at)
+	s.virtual, s.encryption = virtual(cfg, s.at), cfg.Default.encryptionOf(s.to.Bucket, s.at)
 	if s.client, err = s.newClient(creds, partTries); err == nil {
 		s.once, err = s.newClient(creds, 1)
 	}
@@ -176,10 +177,20 @@ func (s *S3) putOptions(name string, size int64) minio.PutObjectOptions {
 	return o
 }
 
+// put is the only way in which objects are written.
 func (s *S3) put(ctx context.Context, c *minio.Client, name string, r io.Reader, size int64, o minio.PutObjectOptions) (info minio.UploadInfo, err error) {
 	if err := checkUpload(s.to, name); err != nil {
 		return info, err
 	}
+	if s.encryption != nil {
+		return s.putEncrypted(ctx, c, name, r, size, o)
+	}
+	return s.upload(ctx, c, name, r, size, o)
+}
+
+func (s *S3) upload(
+	ctx context.Context, c *minio.Client, name string, r io.Reader, size int64, o minio.PutObjectOptions,
+) (info minio.UploadInfo, err error) {
 	err = s.call(ctx, "write recording to", func(ctx context.Context) (err error) {
 		if info, err = c.PutObject(ctx, s.to.Bucket, name, r, size, o); errorCode(err) == "NoSuchKey" { // no store returns this for a new object
 			return errNotAStore

@@ -1,6 +1,11 @@
 // Package storage stores recordings: the chunks while a recording is in progress, and the final file. Disk uses a local
 // directory, S3 uses a bucket that all nodes can reach, and Copied keeps the chunks in both.
 //
+// # Encryption
+//
+// With record.s3.encryption, each write to the default bucket requests server-side encryption, and fails unless the
+// store confirms it (encryption.go). The ETag of such an object is not its MD5 hash, so ETags must stay opaque.
+//
 // # After a takeover
 //
 // A node that has lost a recording may not know it, or may resume an upload after a freeze.

@@ -63,6 +63,7 @@ func (t *transport) RoundTrip(r *http.Request) (resp *http.Response, err error) 
 		}
 		return nil, err
 	}
+	noteEncryption(r, resp)
 	limit := int64(maxDocumentSize)
 	if resp.StatusCode >= http.StatusMultipleChoices {
 		limit = maxErrorSize
