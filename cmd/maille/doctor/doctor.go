@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"time"
 
+	"maille/cmd/maille/doctor/diskcrypt"
 	"maille/mesh"
 	"maille/node/config"
 )
@@ -43,6 +44,9 @@ type Machine struct {
 	ReadCertificate func(certFile, keyFile string) (*tls.Certificate, error)
 	// Synchronised reports whether the kernel considers its clock synchronised.
 	Synchronised func() (bool, error)
+	// Encrypted returns the name of the mechanism that encrypts a directory, or "" if it finds none. nil means
+	// diskcrypt.Detect.
+	Encrypted func(dir string) (string, error)
 	// FFmpeg returns an error if ffmpeg is missing or lacks something that a node uses.
 	FFmpeg func(context.Context) error
 	// Effects is true if this build contains the libraries for background blur and the noise filter.
@@ -65,6 +69,9 @@ type examination struct {
 
 // Examine runs all checks.
 func Examine(ctx context.Context, cfg config.Config, m Machine) []Finding {
+	if m.Encrypted == nil {
+		m.Encrypted = diskcrypt.Detect
+	}
 	e := &examination{Machine: m, cfg: cfg}
 	for _, c := range []struct {
 		name string
@@ -75,6 +82,8 @@ func Examine(ctx context.Context, cfg config.Config, m Machine) []Finding {
 		{"certificate", e.certificates},
 		{"clock", e.clock},
 		{"buffers", e.buffers},
+		{"encryption", e.diskEncryption},
+		{"encryption", e.bucketEncryption},
 		{"ffmpeg", e.ffmpeg},
 		{"effects", e.effects},
 		{"sign-in", e.signIn},

@@ -126,6 +126,7 @@ func newFixture(t *testing.T) *fixture {
 	f.Machine = Machine{
 		Now: time.Now(), Net: network.Host(domain, "paris", public), Roots: x509.NewCertPool(),
 		Synchronised: func() (bool, error) { return true, nil },
+		Encrypted:    func(string) (string, error) { return "dm-crypt", nil },
 		Effects:      true,
 		FFmpeg:       func(context.Context) error { return nil },
 		ReadFile: func(name string) ([]byte, error) {

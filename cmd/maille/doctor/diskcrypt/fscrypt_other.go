@@ -1,0 +1,5 @@
+//go:build !linux
+
+package diskcrypt
+
+func hasFscrypt(string) bool { return false }
