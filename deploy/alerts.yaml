@@ -206,7 +206,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: The audit log of {{ $labels.instance }} is missing entries
-          description: Meetings are not affected. Check whether the disk that holds audit.dir is full.
+          description: Meetings are not affected. Check whether the disk that holds audit.dir is full. "maille status" shows whether the collector in audit.forward is down.
 
       - alert: MailleRecordingDiskLow
         expr: maille_record_disk_free_bytes < 2 * 2^30

@@ -56,3 +56,14 @@ tests:
           - {labels: '{alertname="MailleMediaJoinFailures", region="lyon"}', value: 1}
           - {labels: '{alertname="MailleClientRTTHigh", region="lyon"}', value: 1}
       - {expr: ALERTS, eval_time: 45m, exp_samples: []}
+
+  # lyon-1 drops audit log lines during the sixth minute. paris-1 dropped its lines long ago.
+  - interval: 1m
+    input_series:
+      - {series: 'maille_audit_dropped_total{job="maille", instance="lyon-1"}', values: 0+0x5 16+0x30}
+      - {series: 'maille_audit_dropped_total{job="maille", instance="paris-1"}', values: 3+0x36}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="MailleAuditIncomplete", alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{instance="lyon-1"}', value: 1}]
+      - {expr: 'ALERTS{alertname="MailleAuditIncomplete"}', eval_time: 20m, exp_samples: []}

@@ -4,6 +4,9 @@
 // line, even across files, so Verify can detect a line that was changed, deleted or inserted. The hash is not keyed, so
 // anyone who can write the files can recompute all later hashes. To detect that, and to detect lines removed from the
 // end, store the hash that Verify returns on another machine.
+//
+// Package forward sends the same lines to the journal or a syslog collector, once they are in the file. A node that has
+// no directory only forwards them, and starts a new hash chain each time that it starts.
 package audit
 
 import (
@@ -17,6 +20,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"maille/node/audit/forward"
 	"maille/relay/fault"
 )
 
@@ -31,9 +35,12 @@ const (
 	errorLogInterval = time.Minute
 )
 
-// Config configures a Log. Dir, Node, Now and Log are required.
+// Config configures a Log. Node, Now and Log are required.
 type Config struct {
+	// Dir is "" if lines are only forwarded.
 	Dir, Node string
+	// Forward, which may be nil, receives each line after it was written. It must not block.
+	Forward func(forward.Line)
 	// FullAddresses logs complete IP addresses. Otherwise they are masked to their network prefix.
 	FullAddresses bool
 	Now           func() time.Time
@@ -60,11 +67,16 @@ type Log struct {
 
 // Open starts a Log. It fails if the directory is unusable. If the disk is merely full, the Log waits for space.
 func Open(cfg Config) (*Log, error) {
+	var err error
+	if cfg.Dir == "" {
+		cfg.open = openNoFile
+	} else {
+		err = os.MkdirAll(cfg.Dir, 0o700)
+	}
 	if cfg.open == nil {
 		cfg.open = openFile
 	}
 	l := &Log{cfg: cfg, queue: make(chan Entry, maxQueue), refusals: newRefusals()}
-	err := os.MkdirAll(cfg.Dir, 0o700)
 	if err == nil {
 		l.out, err = l.resume(cfg.Now())
 		if !errors.Is(err, fs.ErrPermission) {

@@ -35,9 +35,12 @@ func (c *chain) cutHash() string {
 }
 
 // add extends the chain with a line, given without its newline.
-func (c *chain) add(line []byte) {
+func (c *chain) add(line []byte) { c.previous, c.cut = hashOf(line), nil }
+
+// hashOf returns the hash of a line, given without its newline.
+func hashOf(line []byte) string {
 	sum := sha256.Sum256(append(bytes.Clone(line), '\n'))
-	c.previous, c.cut = hex.EncodeToString(sum[:]), nil
+	return hex.EncodeToString(sum[:])
 }
 
 // addCut extends the chain with data that is not a valid entry, such as a truncated line.

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"encoding/json"
 	"net/netip"
 	"strings"
 	"time"
@@ -76,17 +77,35 @@ type Entry struct {
 	Previous string `json:"previous"`
 }
 
-// maxField limits the length of client-supplied strings, in bytes. Valid room and participant names are shorter, but a
-// rejected API call can contain a longer one.
-const maxField = 512
+const (
+	// maxField limits the length of client-supplied strings, in bytes. Valid room and participant names are shorter,
+	// but a rejected API call can contain a longer one.
+	maxField = 512
+	// maxText limits their total length in JSON, in bytes, so that a line fits into one syslog message.
+	maxText = 6000
+	// maxEscape is the length of the longest JSON encoding of one byte, such as \u003c.
+	maxEscape = 6
+)
 
 func (e *Entry) sanitize(fullAddress bool) {
-	for _, s := range []*string{&e.Room, &e.Participant, &e.Caller, &e.Trunk, &e.Call, &e.Reason, &e.Key, &e.Method, &e.Target, &e.Recording, &e.Ingress} {
-		if len(*s) > maxField {
-			*s = strings.ToValidUTF8((*s)[:maxField], "") + "..."
-		}
+	fields := []*string{
+		&e.Room, &e.Participant, &e.Caller, &e.Trunk, &e.Call, &e.Reason, &e.Key, &e.Method, &e.Target, &e.Recording,
+		&e.Ingress,
+	}
+	truncate(fields, maxField)
+	text, _ := json.Marshal(fields) // strings cannot fail
+	if len(text) > maxText {
+		truncate(fields, maxText/maxEscape/len(fields))
 	}
 	e.Address = mask(e.Address, fullAddress)
+}
+
+func truncate(fields []*string, size int) {
+	for _, s := range fields {
+		if len(*s) > size {
+			*s = strings.ToValidUTF8((*s)[:size], "") + "..."
+		}
+	}
 }
 
 // Prefix lengths of masked addresses, in bits. A /24 covers one provider's customers in one location, and a /48 is the

@@ -2,12 +2,14 @@ package audit
 
 import (
 	"cmp"
+	"errors"
 	"net/netip"
 	"slices"
 	"strconv"
 	"time"
 
 	"maille/node/api"
+	"maille/node/audit/forward"
 	"maille/node/auth"
 	"maille/node/config"
 	"maille/node/feature"
@@ -19,24 +21,34 @@ import (
 // Service writes a node's joins, room events and API calls to the node's audit log. It discards them if no audit log is
 // configured.
 type Service struct {
-	log     *Log // nil discards all entries
-	trusted func(proxy netip.Addr) bool
-	events  *feature.Events
+	log       *Log               // nil discards all entries
+	forwarder *forward.Forwarder // nil unless audit.forward is set
+	trusted   func(proxy netip.Addr) bool
+	events    *feature.Events
 }
 
 // New opens the audit log specified in the node's configuration, if any.
 func New(d feature.Deps) (*Service, error) {
 	s, c := &Service{trusted: d.Config.TrustsProxy, events: d.Events}, d.Config.Audit
 	d.Metrics(NewMetrics(s.stats))
-	if c.Dir == "" {
+	if c.Dir == "" && c.Forward == "" {
 		return s, nil
 	}
+	cfg := Config{
+		Dir: c.Dir, Node: d.Config.Name, FullAddresses: c.Addresses == config.Full,
+		Now: time.Now, Log: d.Log, Faults: d.Faults,
+	}
 	var err error
-	s.log, err = Open(Config{
-		Dir: c.Dir, Node: d.Config.Name, FullAddresses: c.Addresses == config.Full, Now: time.Now, Log: d.Log, Faults: d.Faults,
-	})
+	if c.Forward != "" {
+		s.forwarder, err = startForwarder(d)
+		if err != nil {
+			return nil, err
+		}
+		cfg.Forward = s.forwarder.Send
+	}
+	s.log, err = Open(cfg)
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, s.Close())
 	}
 	d.Events.Subscribe(s.event)
 	d.Events.SubscribeRefusedCalls(s.refusedCall)
@@ -46,11 +58,20 @@ func New(d feature.Deps) (*Service, error) {
 // Close flushes the log.
 func (s *Service) Close() error {
 	s.log.Close()
+	if s.forwarder != nil {
+		s.forwarder.Close()
+	}
 	return nil
 }
 
 // stats returns zeros on a node without an audit log.
-func (s *Service) stats() (written, dropped uint64) { return s.log.Stats() }
+func (s *Service) stats() (written, dropped uint64) {
+	written, dropped = s.log.Stats()
+	if s.forwarder != nil {
+		dropped += s.forwarder.Status().Dropped.Total()
+	}
+	return written, dropped
+}
 
 // Joined logs a join. It is called on the node that the client connected to, which knows the client's address.
 func (s *Service) Joined(j *signal.Join, r *livekit.JoinResponse) {

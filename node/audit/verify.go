@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"maille/node/audit/forward"
 )
 
 // Result is the outcome of verifying one node's log.
@@ -16,8 +18,10 @@ type Result struct {
 	// From and Until are the times of the first and the last entry.
 	From  time.Time `json:"from,omitzero"`
 	Until time.Time `json:"until,omitzero"`
-	// Lost counts entries that the node could not write.
+	// Lost counts entries that the node could not write or, in a collector's copy, forward.
 	Lost uint64 `json:"lost"`
+	// Restarts counts the places in a collector's copy at which a node without audit.dir started a new hash chain.
+	Restarts int `json:"restarts,omitempty"`
 	// Begins is false if the first line refers to earlier lines that are missing, which means that old files were
 	// removed.
 	Begins bool `json:"begins"`
@@ -39,7 +43,18 @@ type Bad struct {
 func (b *Bad) Error() string { return fmt.Sprintf("%s:%d: %s", b.File, b.Line, b.Reason) }
 
 // Verify checks the log files in a directory and returns a Result for each node.
-func Verify(dir fs.FS) ([]Result, error) {
+func Verify(dir fs.FS) ([]Result, error) { return verifyAll(dir, (*verification).line) }
+
+// VerifyForwarded is like Verify for a collector's copy of the log. It accepts repeated and truncated messages, new
+// hash chains, and the gaps that the node has announced. A node's own files have none of these, so Verify does not.
+func VerifyForwarded(dir fs.FS) ([]Result, error) {
+	return verifyAll(dir, (*verification).forwardedLine)
+}
+
+// lineCheck checks the next line. e is nil if the line is not a valid entry.
+type lineCheck func(v *verification, at Bad, line []byte, e *Entry)
+
+func verifyAll(dir fs.FS, check lineCheck) ([]Result, error) {
 	files, err := filesOf(dir)
 	if err != nil {
 		return nil, err
@@ -48,7 +63,7 @@ func Verify(dir fs.FS) ([]Result, error) {
 	for _, node := range slices.Sorted(maps.Keys(files)) {
 		v := &verification{Result: Result{Node: node, Files: len(files[node])}}
 		for _, name := range files[node] {
-			if err := v.file(dir, name); err != nil {
+			if err := v.file(dir, name, check); err != nil {
 				return nil, err
 			}
 		}
@@ -63,29 +78,53 @@ type verification struct {
 	chain chain
 	// whole is the position of the last complete line, and cut the position of the first invalid data after it.
 	whole, cut Bad
+	recent     []string // the hashes of the last forwarded lines, which the node may have sent again
 }
 
-func (v *verification) file(dir fs.FS, name string) error {
+func (v *verification) file(dir fs.FS, name string, check lineCheck) error {
 	f, err := dir.Open(name)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
 	_, err = read(f, func(number int, line []byte, e *Entry) {
-		at := Bad{File: name, Line: number}
-		switch {
-		case v.Bad != nil: // nothing after the first bad line can be trusted
-		case e == nil:
-			if v.chain.cut == nil {
-				v.cut = at
-			}
-			v.chain.addCut(line)
-		case v.check(e):
-			v.chain.add(line)
-			v.whole = at
+		if v.Bad == nil { // nothing after the first bad line can be trusted
+			check(v, Bad{File: name, Line: number}, line, e)
 		}
 	})
 	return err
+}
+
+func (v *verification) line(at Bad, line []byte, e *Entry) {
+	switch {
+	case e == nil:
+		if v.chain.cut == nil {
+			v.cut = at
+		}
+		v.chain.addCut(line)
+	case v.check(e):
+		v.chain.add(line)
+		v.whole = at
+	}
+}
+
+func (v *verification) forwardedLine(at Bad, line []byte, e *Entry) {
+	hash := hashOf(line)
+	if e == nil || slices.Contains(v.recent, hash) { // if the invalid line replaces a valid one, the next line fails
+		return
+	}
+	v.recent = append(v.recent[max(0, len(v.recent)-forward.MaxBatch):], hash)
+	if e.Event == forward.GapEvent {
+		v.Lost += e.Lost
+		v.chain.previous, v.whole = e.Previous, at
+		return
+	}
+	if e.Previous == "" && v.Lines > 0 {
+		v.Restarts++
+		v.chain.previous = ""
+	}
+	e.Cut = "" // a truncated line in the node's file is not forwarded
+	v.line(at, line, e)
 }
 
 // check reports whether an entry correctly continues the chain.

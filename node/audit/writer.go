@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"time"
+
+	"maille/node/audit/forward"
 )
 
 // fileName matches log file names, such as paris-2026-01-31.jsonl for the node paris.
@@ -35,6 +37,14 @@ func openFile(path string) (file, error) {
 	return os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 }
 
+// noFile stands in for the file on a node that only forwards its log.
+type noFile struct{ io.Writer }
+
+func openNoFile(string) (file, error) { return noFile{io.Discard}, nil }
+
+func (noFile) Sync() error  { return nil }
+func (noFile) Close() error { return nil }
+
 // writer appends to one day's file.
 type writer struct {
 	file
@@ -48,6 +58,9 @@ func dayOf(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 
 // resume reopens the node's newest file, or starts a new file if now falls on a later day.
 func (l *Log) resume(now time.Time) (*writer, error) {
+	if l.cfg.Dir == "" {
+		return &writer{file: noFile{io.Discard}, day: dayOf(now)}, nil
+	}
 	dir := os.DirFS(l.cfg.Dir)
 	all, err := filesOf(dir)
 	if err != nil {
@@ -121,6 +134,7 @@ func (l *Log) append(batch []Entry) (n int, err error) {
 		w.file, w.day = next, day
 	}
 	var out []byte
+	var lines []forward.Line
 	lost := l.lost.Load()
 	for i, e := range batch {
 		if dayOf(e.Time) > w.day {
@@ -133,8 +147,10 @@ func (l *Log) append(batch []Entry) (n int, err error) {
 		if err != nil {
 			return 0, err
 		}
-		w.chain.add(line[:len(line)-1])
+		text := line[:len(line)-1]
+		w.chain.add(text)
 		out = append(out, line...)
+		lines = append(lines, forward.Line{Time: e.Time, Event: e.Event, JSON: text, Hash: w.chain.previous})
 	}
 	wrote, err := w.Write(out)
 	n = bytes.Count(out[:wrote], []byte{'\n'})
@@ -142,5 +158,10 @@ func (l *Log) append(batch []Entry) (n int, err error) {
 		l.lost.Add(-lost)
 	}
 	l.written.Add(uint64(n))
+	if l.cfg.Forward != nil {
+		for _, line := range lines[:n] { // the others are encoded again, with other hashes
+			l.cfg.Forward(line)
+		}
+	}
 	return n, err
 }

@@ -1,0 +1,212 @@
+// Package forward sends the lines of the audit log to the journal or to a syslog collector.
+//
+// Forwarder.Send only appends to a bounded queue, and one goroutine does all network I/O, so a dead or slow collector
+// delays nothing else. Lines that do not fit are replaced by a gap line, which says how many they were.
+//
+// Syslog has no acknowledgements. A batch therefore counts as delivered if its connection is still open shortly after
+// it was written, and is otherwise sent again. So a collector can receive a line twice, and one that crashes or loses
+// datagrams can miss lines that are not counted here. The hash chain reveals both.
+package forward
+
+import (
+	"context"
+	"crypto/tls"
+	"log/slog"
+	"math"
+	"net"
+	"sync"
+	"time"
+
+	"maille/relay/backoff"
+	"maille/relay/fault"
+)
+
+const (
+	// closeTimeout limits how long a shutdown waits for the collector.
+	closeTimeout = 2 * time.Second
+	// stallTimeout is how long a collector may fail or lag before that is reported. It covers a collector's restart.
+	stallTimeout = 15 * time.Second
+	// errorLogInterval is the minimum interval between log messages about a failing collector.
+	errorLogInterval = time.Minute
+)
+
+// reconnectBackoff retries quickly after a collector's restart, and twice a minute during a longer outage.
+var reconnectBackoff = backoff.Exponential{Initial: 500 * time.Millisecond, Max: 30 * time.Second}
+
+// Line is a line of the audit log.
+type Line struct {
+	Time  time.Time
+	Event string
+	JSON  []byte // without a newline
+	Hash  string // by which the next line refers to this one
+}
+
+// Config configures a Forwarder. All fields are required unless noted.
+type Config struct {
+	// Transport and Address are the results of config.Audit.Collector.
+	Transport, Address string
+	// TLS is only used by the transport tls.
+	TLS      *tls.Config
+	Node     string
+	Facility int
+	// GapFile carries the number of lines that a shutdown has dropped to the next start. It may be "".
+	GapFile string
+	Dial    func(ctx context.Context, network, address string) (net.Conn, error)
+	Log     *slog.Logger
+	Faults  *fault.Monitor
+}
+
+// Forwarder sends lines to one collector. It is safe for concurrent use.
+type Forwarder struct {
+	cfg     Config
+	queue   *queue
+	closing chan struct{}
+	abort   context.CancelFunc
+	wg      sync.WaitGroup
+
+	// The fields below are owned by the run goroutine.
+	batch    []item // taken from the queue, and not delivered yet
+	failures int    // since the last delivery
+	logged   time.Time
+
+	mu      sync.Mutex // guards the fields below
+	waiting time.Time  // since when the collector has owed a connection or a delivery; zero if it owes none
+	err     error      // the last failure in that time
+}
+
+// Start starts a Forwarder. It does not wait for the collector.
+func Start(cfg Config) *Forwarder {
+	ctx, abort := context.WithCancel(context.Background())
+	f := &Forwarder{cfg: cfg, queue: newQueue(), closing: make(chan struct{}), abort: abort}
+	f.restoreGap()
+	cfg.Faults.Loop(ctx, &f.wg, "audit log forwarding", func() { f.run(ctx) })
+	return f
+}
+
+// Send queues a line, or drops it. It never blocks.
+func (f *Forwarder) Send(l Line) { f.queue.add(l) }
+
+// Status describes a Forwarder for the operator.
+type Status struct {
+	// Stalled is nil unless the collector has been failing or lagging for some time.
+	Stalled error
+	Dropped Drops
+	// LastDrop is zero if no line was dropped.
+	LastDrop time.Time
+}
+
+// Status does not block.
+func (f *Forwarder) Status() (s Status) {
+	s.Dropped, s.LastDrop = f.queue.drops()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.waiting.IsZero() || time.Since(f.waiting) < stallTimeout {
+		return s
+	}
+	s.Stalled = f.err
+	if f.err == nil {
+		s.Stalled = errHung
+	}
+	return s
+}
+
+// Close sends what it can within closeTimeout, and drops the rest. Call it once, after the last Send.
+func (f *Forwarder) Close() {
+	close(f.closing)
+	timeout, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	context.AfterFunc(timeout, f.abort)
+	f.wg.Wait()
+	f.saveGap(merge(append(f.batch, f.queue.take(math.MaxInt)...)))
+}
+
+func (f *Forwarder) run(ctx context.Context) {
+	for {
+		last := f.isClosing()
+		err := f.connectAndSend(ctx)
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		f.failed(err)
+		if last {
+			return
+		}
+		select {
+		case <-time.After(reconnectBackoff.Delay(f.failures - 1)):
+		case <-f.closing: // one more attempt
+		}
+	}
+}
+
+func (f *Forwarder) isClosing() bool {
+	select {
+	case <-f.closing:
+		return true
+	default:
+		return false
+	}
+}
+
+// connectAndSend uses one connection until it fails. It returns nil once Close was called and all lines are delivered.
+// It connects even if no line is waiting, so that a wrong setting shows before the first meeting.
+func (f *Forwarder) connectAndSend(ctx context.Context) error {
+	f.await()
+	c, err := connect(ctx, f.cfg)
+	if err != nil {
+		return err
+	}
+	defer c.close()
+	for {
+		if len(f.batch) == 0 {
+			f.batch = f.queue.take(c.batchSize())
+		}
+		f.await()
+		f.batch, err = c.deliver(f.batch)
+		if err != nil {
+			return err
+		}
+		f.delivered()
+		select {
+		case <-f.queue.ready:
+		case <-c.broken:
+			return c.err
+		case <-f.closing:
+			if f.queue.empty() {
+				return nil
+			}
+		}
+	}
+}
+
+// await starts the stall timeout. It counts the time in the queue, so that a collector that falls behind is reported.
+func (f *Forwarder) await() {
+	since := time.Now()
+	if len(f.batch) > 0 && f.batch[0].lost == 0 {
+		since = f.batch[0].queued
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.waiting.IsZero() {
+		f.waiting = since
+	}
+}
+
+func (f *Forwarder) delivered() {
+	f.failures = 0
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.waiting, f.err = time.Time{}, nil
+}
+
+func (f *Forwarder) failed(err error) {
+	f.failures++
+	if time.Since(f.logged) >= errorLogInterval {
+		f.logged = time.Now()
+		dropped, _ := f.queue.drops()
+		f.cfg.Log.Warn("cannot forward the audit log; meetings are not affected",
+			"to", f.cfg.Address, "err", err, "dropped", dropped.Total())
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.err = err
+}
