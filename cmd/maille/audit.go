@@ -20,7 +20,7 @@ func auditCommand() *cobra.Command {
 }
 
 func auditVerifyCommand() *cobra.Command {
-	var asJSON bool
+	var asJSON, forwarded bool
 	cmd := &cobra.Command{
 		Use:   "verify DIR",
 		Short: "Detect modified, deleted or inserted lines in an audit log",
@@ -36,7 +36,11 @@ on another machine. Later, check that the following line contains it as "previou
 		Example: "  maille audit verify /var/log/maille/audit",
 		Args:    oneArg("a directory"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			results, err := audit.Verify(os.DirFS(args[0]))
+			verify := audit.Verify
+			if forwarded {
+				verify = audit.VerifyForwarded
+			}
+			results, err := verify(os.DirFS(args[0]))
 			if err != nil {
 				return fmt.Errorf("%w; specify the directory that is configured as a node's audit.dir", err)
 			}
@@ -60,6 +64,8 @@ on another machine. Later, check that the following line contains it as "previou
 		},
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	cmd.Flags().BoolVar(&forwarded, "forwarded", false,
+		"check a collector's copy: accept repeated lines, restarts and the gaps that the node announced")
 	return cmd
 }
 
@@ -76,6 +82,10 @@ func printAudit(w io.Writer, results []audit.Result) error {
 	for _, r := range results {
 		if !r.Begins {
 			fmt.Fprintf(w, "%s: the log does not start at its first line; older files were removed\n", escape(r.Node))
+		}
+		if r.Restarts > 0 {
+			fmt.Fprintf(w, "%s: restarts of the hash chain: %d; lines just before a restart cannot be verified\n",
+				escape(r.Node), r.Restarts)
 		}
 		if r.Cut {
 			fmt.Fprintf(w, "%s: the last line is truncated, as happens after a power loss; the node will continue after it\n", escape(r.Node))

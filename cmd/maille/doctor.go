@@ -29,7 +29,7 @@ func doctorCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Check DNS, ports, certificates, clock, buffers, ffmpeg and sign-in on this machine",
+		Short: "Check DNS, ports, certificates, clock, buffers, encryption, ffmpeg and sign-in on this machine",
 		Long: `Check whether this machine is fit to run a node, and say what to fix. Run it before or after the node
 has started, with the configuration and flags of maille serve. It changes nothing, and exits with 1
 if a check fails.`,
