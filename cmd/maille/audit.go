@@ -83,9 +83,9 @@ func printAudit(w io.Writer, results []audit.Result) error {
 		if !r.Begins {
 			fmt.Fprintf(w, "%s: the log does not start at its first line; older files were removed\n", escape(r.Node))
 		}
-		if r.Restarts > 0 {
-			fmt.Fprintf(w, "%s: restarts of the hash chain: %d; lines just before a restart cannot be verified\n",
-				escape(r.Node), r.Restarts)
+		if r.Restarts+r.Gaps > 0 {
+			fmt.Fprintf(w, "%s: restarts: %d, gaps: %d; the last hash proves only the lines after the last of these\n",
+				escape(r.Node), r.Restarts, r.Gaps)
 		}
 		if r.Cut {
 			fmt.Fprintf(w, "%s: the last line is truncated, as happens after a power loss; the node will continue after it\n", escape(r.Node))

@@ -329,8 +329,10 @@ func TestVerifyForwarded(t *testing.T) {
 		"damaged":   {[]string{l[0], l[1][:9] + "\n", l[2]}, false},
 		"changed":   {[]string{l[0], strings.Replace(l[1], "{", "{ ", 1), l[2]}, false},
 		"wider gap": {[]string{l[0], gap, l[3]}, false},
+		"empty gap": {[]string{l[0], strings.Replace(gap, `"lost":1`, `"lost":0`, 1), l[2]}, false},
 	} {
-		if r := verifyCopy(t, tc.lines); (r.Bad == nil) != tc.valid || (r.Restarts == 1) != (name == "restarted") {
+		r := verifyCopy(t, tc.lines)
+		if (r.Bad == nil) != tc.valid || (r.Restarts == 1) != (name == "restarted") || r.Gaps != int(r.Lost) {
 			t.Errorf("%s: %+v", name, r)
 		}
 		if strict, err := Verify(copyOf(tc.lines)); err != nil || strict[0].Bad == nil {

@@ -22,6 +22,8 @@ type Result struct {
 	Lost uint64 `json:"lost"`
 	// Restarts counts the places in a collector's copy at which a node without audit.dir started a new hash chain.
 	Restarts int `json:"restarts,omitempty"`
+	// Gaps counts the places in a collector's copy at which lines are announced as lost. The chain breaks there too.
+	Gaps int `json:"gaps,omitempty"`
 	// Begins is false if the first line refers to earlier lines that are missing, which means that old files were
 	// removed.
 	Begins bool `json:"begins"`
@@ -115,6 +117,11 @@ func (v *verification) forwardedLine(at Bad, line []byte, e *Entry) {
 	}
 	v.recent = append(v.recent[max(0, len(v.recent)-forward.MaxBatch):], hash)
 	if e.Event == forward.GapEvent {
+		if e.Lost == 0 {
+			v.fail(at, "this gap has no lost lines, so no node has sent it")
+			return
+		}
+		v.Gaps++
 		v.Lost += e.Lost
 		v.chain.previous, v.whole = e.Previous, at
 		return
