@@ -11,7 +11,6 @@ import (
 	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
 	"maille/node/meet/rights"
-	"maille/node/meet/signin"
 	"maille/node/meet/webapi"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
@@ -61,7 +60,7 @@ func (s *Service) enforceLocally(ctx context.Context, room string) (occupied boo
 	})
 	switch stateOf(m, m == nil && s.api.Directory.Deleted(id), all, local) {
 	case roomRunning:
-		s.watched.setSignIns(room, signInsOf(m, local))
+		s.watched.setSignIns(room, s.signInsOf(m, local))
 		err = cmp.Or(s.enforce(ctx, m, local), s.opts.Occupied(ctx, m, room, local))
 	case roomOver:
 		err = s.clear(ctx, id, room, local)
@@ -80,11 +79,11 @@ func (s *Service) clear(ctx context.Context, id, room string, local []webapi.Occ
 	return s.opts.Rooms.ForEach(local, func(p webapi.Occupant) error { return s.opts.Rooms.Disconnect(ctx, p) })
 }
 
-func signInsOf(m *meetpb.Meeting, seated []webapi.Occupant) map[string]bool {
+func (s *Service) signInsOf(m *meetpb.Meeting, seated []webapi.Occupant) map[string]bool {
 	subjects := make(map[string]bool)
 	for _, p := range seated {
 		seat, _ := credentials.SeatOf(p.Attributes)
-		for _, subject := range signin.SubjectsOf(seat.Session(m)) {
+		for _, subject := range s.api.Checker.SignIn.Subjects(seat.Session(m)) {
 			subjects[subject] = true
 		}
 	}

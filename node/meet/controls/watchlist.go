@@ -30,7 +30,7 @@ type watchList struct {
 type watch struct {
 	due, occupied time.Time
 	running       bool
-	signIns       map[string]bool // signin.SubjectsOf the local participants, as of the last check
+	signIns       map[string]bool // signin.Service.Subjects of the local participants, as of the last check
 }
 
 // add schedules a check, because a participant is joining.

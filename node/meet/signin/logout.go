@@ -52,9 +52,9 @@ func providerSessionID(issuer, sid string) string {
 	return hash("sid", issuer, sid)[:providerSessionSize]
 }
 
-// SubjectsOf returns the IDs under which a logout can apply to a User.Session: its user's, and that of its session at
-// the provider. WatchSignOuts reports such IDs.
-func SubjectsOf(session string) []string {
+// subjectsOf returns the IDs under which a logout can apply to a session: its user's, and that of its session at the
+// provider.
+func subjectsOf(session string) []string {
 	user := UserOf(session)
 	start := min(len(keyAt(user, time.Unix(0, 0)))+nonceKeySize, len(session))
 	return []string{user, cmp.Or(session[start:], unidentified(user))}
@@ -63,7 +63,7 @@ func SubjectsOf(session string) []string {
 // unidentified stands for the sessions of a user whose ID token had no sid, or that v1.3.0 or earlier has started.
 func unidentified(user string) string { return user + "/" }
 
-// subjects is the counterpart of SubjectsOf. In doubt a session ends, because the user can sign in again.
+// subjects is the counterpart of subjectsOf. In doubt a session ends, because the user can sign in again.
 func (l logout) subjects() []string {
 	if l.user == "" || l.providerSession == "" {
 		return []string{cmp.Or(l.providerSession, l.user)}
@@ -78,12 +78,12 @@ func startedBy(session string, t time.Time) bool {
 
 func (l logout) ends(session string) bool {
 	named := func(subject string) bool { return slices.Contains(l.subjects(), subject) }
-	return startedBy(session, l.issued) && slices.ContainsFunc(SubjectsOf(session), named)
+	return startedBy(session, l.issued) && slices.ContainsFunc(subjectsOf(session), named)
 }
 
 // loggedOut reports whether a stored logout applies to a session.
 func (s sessions) loggedOut(session string) bool {
-	for _, subject := range SubjectsOf(session) {
+	for _, subject := range subjectsOf(session) {
 		issued, ok := s.logouts.Get(subject)
 		if ok && startedBy(session, time.Unix(issued.Value, 0)) {
 			return true
@@ -118,7 +118,7 @@ func (s *Service) backChannelLogout(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		return
 	}
-	if genuine {
+	if genuine || errors.Is(err, errUnavailable) {
 		s.failedLogout.Store(&failedLogout{at: time.Now(), why: excerpt(err)})
 	}
 	if s.limiter.mayLog(time.Now()) {
@@ -141,7 +141,7 @@ func (s *Service) applyLogout(ctx context.Context, token string) (genuine bool, 
 	return true, s.sessions.logOut(l)
 }
 
-// failedLogout is one that the provider has sent. Providers do not retry, so only an operator can end its sessions.
+// failedLogout is one that the provider has sent, or may have. Without a retry, only an operator can end its sessions.
 type failedLogout struct {
 	at  time.Time
 	why string

@@ -121,7 +121,7 @@ func TestLogoutEndsTheCallOfALapsedSession(t *testing.T) {
 		f.lyon.WatchSignOuts(func(subject string) { notified.Store(subject, true) })
 		f.logOut(f.logoutToken(jwt.MapClaims{"sid": "laptop"}), http.StatusOK)
 		f.stays(b, false)
-		if _, ok := notified.Load(SubjectsOf(b.session)[1]); !ok {
+		if _, ok := notified.Load(f.lyon.Subjects(b.session)[1]); !ok {
 			f.Error("the other node's rooms are not notified")
 		}
 	})
@@ -132,6 +132,10 @@ func TestLogoutFollowsABrowserThatSignedInAgain(t *testing.T) {
 		first := f.signInAs("1", "morning")
 		f.signInAs("1", "afternoon")
 		time.Sleep(time.Second)
+		if got := f.lyon.Subjects(first.session)[1]; got != providerSessionID(issuer, "afternoon") {
+			t.Errorf("the call's room watches %s", got)
+		}
+		time.Sleep(2 * time.Hour) // both sessions lapse
 		f.logOut(f.logoutToken(jwt.MapClaims{"sub": "1", "sid": "morning"}), http.StatusOK)
 		if f.lyon.Ended(first.session) {
 			f.Error("the call has ended, although its browser has a newer sign-in")
@@ -216,6 +220,24 @@ func TestLogoutWithTheClientSecretAndASlowClock(t *testing.T) {
 		token := f.logoutToken(jwt.MapClaims{"sid": "laptop"})
 		time.Sleep(5 * time.Minute)
 		f.logOut(token, http.StatusOK)
+		f.stays(b, false)
+	})
+}
+
+func TestLogoutWhileTheProviderDoesNotAnswer(t *testing.T) {
+	run(t, config.OIDC{}, func(f *fixture) {
+		b := f.signInAs("1", "laptop") // lyon verifies the ID token
+		time.Sleep(time.Minute)
+		f.hangs = true
+		token := f.logoutToken(jwt.MapClaims{"sid": "laptop"})
+		f.logOut(token, http.StatusBadRequest)
+		if problems := f.paris.logoutProblems(); len(problems) != 1 {
+			t.Errorf("a node without keys reports %v", problems)
+		}
+		if status := postLogout(f.lyon, token); status != http.StatusOK {
+			t.Errorf("a node with keys answers %d", status)
+		}
+		time.Sleep(time.Second)
 		f.stays(b, false)
 	})
 }

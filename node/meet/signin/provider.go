@@ -49,6 +49,8 @@ type provider struct {
 	keyFetches  leaky.Limiter
 	discovering singleflight.Group
 	discovered  atomic.Pointer[discovery]
+	// proven has the keys that last verified a token, or is nil.
+	proven atomic.Pointer[keySet]
 	// rejected is when the provider last rejected the client secret, or nil if it has accepted it since.
 	rejected atomic.Pointer[time.Time]
 	// malformed is when the provider last called a request with PKCE invalid. Any browser can claim that, so it only

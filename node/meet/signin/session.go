@@ -110,7 +110,8 @@ func (s sessions) start(key string, user User, f facts, previous *session) (cook
 		return "", fmt.Errorf("%w: %w", errUnavailable, err)
 	}
 	if previous != nil && previous.ID == user.ID {
-		_ = s.hashes.Put(previous.Key, wrapperspb.String(replacedBy+key)) // the quota applies only to new entries
+		// Its calls can outlast both sessions. The quota applies only to new entries.
+		_ = s.hashes.PutFor(previous.Key, wrapperspb.String(replacedBy+key), logoutKind(s.life).Life)
 	} else if previous != nil {
 		s.revoke(previous.Key)
 	}

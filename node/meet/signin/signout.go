@@ -34,21 +34,39 @@ func UserOf(session string) string {
 	return user
 }
 
-// Ended reports whether this node knows that a User.Session was signed out.
-func (s *Service) Ended(session string) bool {
-	if s == nil || session == "" {
-		return false
-	}
+// latest follows a session to the one that has replaced it in its browser, if any. stored is nil if that has lapsed.
+func (s sessions) latest(session string) (key string, stored *wrapperspb.StringValue) {
 	for range sessionLimit {
-		stored, ok := s.sessions.hashes.Get(session)
+		stored, ok := s.hashes.Get(session)
 		if !ok {
 			break
 		}
 		next, replaced := strings.CutPrefix(stored.Value, replacedBy)
 		if !replaced {
-			return stored.Value == "" || s.sessions.loggedOut(session)
+			return session, stored
 		}
 		session = next
+	}
+	return session, nil
+}
+
+// Subjects returns the IDs with which WatchSignOuts can report the end of a User.Session, which may be "".
+func (s *Service) Subjects(session string) []string {
+	if s == nil || session == "" {
+		return nil
+	}
+	session, _ = s.sessions.latest(session)
+	return subjectsOf(session)
+}
+
+// Ended reports whether this node knows that a User.Session was signed out.
+func (s *Service) Ended(session string) bool {
+	if s == nil || session == "" {
+		return false
+	}
+	session, stored := s.sessions.latest(session)
+	if stored != nil {
+		return stored.Value == "" || s.sessions.loggedOut(session)
 	}
 	for _, who := range []string{UserOf(session), Everyone} {
 		at, ok := s.sessions.signOuts.Get(who)
@@ -72,7 +90,7 @@ func (s *Service) SignedOutSince(unixMs int64) (users []string) {
 	return users
 }
 
-// WatchSignOuts calls fn with one of the SubjectsOf a session that may have ended.
+// WatchSignOuts calls fn with one of the Subjects of a session that may have ended.
 func (s *Service) WatchSignOuts(fn func(subject string)) {
 	if s == nil {
 		return

@@ -164,6 +164,7 @@ func (p *provider) verify(ctx context.Context, d *discovery, raw, nonce string) 
 	case time.Since(token.IssuedAt).Abs() > tokenAgeLimit:
 		return nil, fmt.Errorf("the ID token was issued at %v; check the clocks of this node and the provider", token.IssuedAt)
 	}
+	p.proven.Store(&d.keys)
 	session := providerSessionID(p.cfg.Issuer, c.text("sid"))
 	return &identity{token: raw, issued: token.IssuedAt, providerSession: session, claims: c}, nil
 }
