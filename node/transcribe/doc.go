@@ -7,9 +7,9 @@
 //  2. reconcile.go: Service.reconcile starts a session (session.go) on each of its nodes, for that node's microphones.
 //     The work therefore moves with the participant, and needs no failover of its own.
 //  3. microphone.go: microphone.read cuts a track into utterances with package segment, which only decodes possible speech.
-//  4. recognizer.go: recognizer.dispatch asks package schedule which utterances are next. It sends them to the speech
-//     server (package asr) with a prompt (prompt.go), without the voices of neighbours (overlap.go, package crosstalk)
-//     and in their speaker's language (speaker.go). preview.go sends an utterance before it has ended.
+//  4. recognizer.go: recognizer.dispatch asks package speechqueue which utterances are next, and sends them to the
+//     speech server (package asr) with a prompt (prompt.go), without the voices of neighbours (overlap.go, package
+//     crosstalk) and in their speaker's language (speaker.go). preview.go sends an utterance before it has ended.
 //  5. subtitle.go sends the words that are stable (package agreement) to the room. health.go notifies participants and
 //     operators when the server fails.
 //

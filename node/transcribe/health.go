@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"maille/node/store"
-	"maille/node/transcribe/schedule"
+	"maille/node/transcribe/speechqueue"
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
 	transcribepb "maille/proto/transcribe"
@@ -100,7 +100,7 @@ func (s *Service) problems() (out []*adminpb.Problem) {
 			report("subtitles_down", "maille doctor", "subtitles are down on %s: %v", s.self, err)
 		case transcribepb.Health_SLOW:
 			report("subtitles_slow", "use a faster model or server, or adjust transcribe.concurrency",
-				"subtitles are more than %v late on %s, which uses %s", schedule.SlowAge, s.self, n.recognizer.name)
+				"subtitles are more than %v late on %s, which uses %s", speechqueue.SlowAge, s.self, n.recognizer.name)
 		}
 	}
 	for _, r := range s.allReplicas() {

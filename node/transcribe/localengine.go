@@ -7,7 +7,7 @@ import (
 	"maille/node/config"
 	"maille/node/transcribe/engine"
 	"maille/node/transcribe/installer"
-	"maille/node/transcribe/schedule"
+	"maille/node/transcribe/speechqueue"
 )
 
 const (
@@ -46,7 +46,7 @@ func (s *Service) reportMissingEngine() {
 func (s *Service) newEngineRecognizer() *recognizer {
 	e := engine.Start(s.cfg.EngineDir, s.deps.Log)
 	s.abilities = Abilities{Languages: engine.Languages(), RoomMicrophones: !e.Outdated()}
-	server := schedule.Server{
+	server := speechqueue.Server{
 		Concurrency: int(cmp.Or(s.cfg.Concurrency, engineConcurrency)), Previews: !s.cfg.WholeUtterances,
 	}
 	if e.Outdated() {
@@ -57,6 +57,6 @@ func (s *Service) newEngineRecognizer() *recognizer {
 	}
 	return &recognizer{
 		service: s, name: engineName, client: e, engine: e, wake: make(chan struct{}, 1),
-		queue: schedule.New(server), utterances: make(map[*schedule.Ticket]*utterance),
+		queue: speechqueue.New(server), utterances: make(map[*speechqueue.Ticket]*utterance),
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"maille/node/transcribe/schedule"
+	"maille/node/transcribe/speechqueue"
 	"maille/relay/fault"
 )
 
@@ -14,7 +14,7 @@ import (
 
 func (r *recognizer) grown(u *utterance) { r.update(func() { u.ticket.Grow(u.duration()) }) }
 
-func (r *recognizer) preview(request *schedule.Request, u *utterance) {
+func (r *recognizer) preview(request *speechqueue.Request, u *utterance) {
 	err := fault.ErrPanic
 	defer r.update(func() { r.queue.Done(request, resultOf(err, ""), time.Now()) })
 	err = r.sendPreview(u)

@@ -11,7 +11,7 @@ import (
 	"maille/node/transcribe/asr"
 	"maille/node/transcribe/endpoint"
 	"maille/node/transcribe/languages"
-	"maille/node/transcribe/schedule"
+	"maille/node/transcribe/speechqueue"
 	"maille/node/util/redact"
 	transcribepb "maille/proto/transcribe"
 	"maille/relay/fault"
@@ -33,8 +33,8 @@ type recognizer struct {
 	wake    chan struct{} // capacity 1
 
 	mu         sync.Mutex // guards the fields below, with the queue's tickets and rooms
-	queue      *schedule.Queue
-	utterances map[*schedule.Ticket]*utterance // of the tickets in queue
+	queue      *speechqueue.Queue
+	utterances map[*speechqueue.Ticket]*utterance // of the tickets in queue
 }
 
 // batch is the utterances of one request, oldest first. They are of the same track.
@@ -55,12 +55,12 @@ func (s *Service) newRecognizer(url string) (*recognizer, error) {
 	}
 	return &recognizer{
 		service: s, name: redact.URL(url), client: client, wake: make(chan struct{}, 1),
-		queue: schedule.New(schedule.Server{
+		queue: speechqueue.New(speechqueue.Server{
 			Concurrency: int(cmp.Or(s.cfg.Concurrency, DefaultConcurrency)),
 			Streaming:   client.Streaming(), Previews: !client.Streaming() && !s.cfg.WholeUtterances,
 			Merges: !client.Streaming() && !s.cfg.Diarize, MergePause: asr.JoinPause,
 		}),
-		utterances: make(map[*schedule.Ticket]*utterance),
+		utterances: make(map[*speechqueue.Ticket]*utterance),
 	}, nil
 }
 
@@ -72,7 +72,7 @@ func (r *recognizer) update(change func()) {
 	wakeUp(r.wake)
 }
 
-func (r *recognizer) add(u *utterance, queued schedule.Utterance) {
+func (r *recognizer) add(u *utterance, queued speechqueue.Utterance) {
 	r.update(func() {
 		u.ticket = r.queue.Add(queued)
 		r.utterances[u.ticket] = u
@@ -81,7 +81,7 @@ func (r *recognizer) add(u *utterance, queued schedule.Utterance) {
 
 func (r *recognizer) end(u *utterance) { r.update(func() { u.ticket.End(u.duration(), time.Now()) }) }
 
-func (r *recognizer) revoke(room *schedule.Room) { r.update(room.Revoke) }
+func (r *recognizer) revoke(room *speechqueue.Room) { r.update(room.Revoke) }
 
 // showing reports whether an utterance's text can still be shown and, if it has any, whether speech was skipped before
 // it.
@@ -96,7 +96,7 @@ func (r *recognizer) showing(u *utterance, hasText bool, now time.Time) (awaited
 }
 
 // state also returns the room's last failure.
-func (r *recognizer) state(room *schedule.Room) (transcribepb.Health_State, error) {
+func (r *recognizer) state(room *speechqueue.Room) (transcribepb.Health_State, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return room.Health(time.Now())
@@ -147,13 +147,13 @@ func (r *recognizer) dispatch(now time.Time) bool {
 }
 
 // start sends a request in the background. The caller holds mu.
-func (r *recognizer) start(request *schedule.Request) {
+func (r *recognizer) start(request *speechqueue.Request) {
 	var b batch
 	for _, t := range request.Tickets {
 		b = append(b, r.utterances[t])
 	}
 	r.service.unit.Go(&r.service.workers, func() {
-		if request.Kind == schedule.Preview {
+		if request.Kind == speechqueue.Preview {
 			r.preview(request, b[0])
 		} else {
 			r.attempt(request, b)
@@ -171,7 +171,7 @@ func (r *recognizer) retire(u *utterance, outcome string) {
 	u.replica.release()
 }
 
-func (r *recognizer) attempt(request *schedule.Request, b batch) {
+func (r *recognizer) attempt(request *speechqueue.Request, b batch) {
 	metrics := r.service.metrics
 	outcomes, err := slices.Repeat([]string{outcomeRejected}, len(b)), fault.ErrPanic // until transcribe returns
 	defer r.update(func() {
@@ -222,18 +222,18 @@ func (r *recognizer) attempt(request *schedule.Request, b batch) {
 }
 
 // resultOf translates the error of a request for the queue. language is that of a first pass.
-func resultOf(err error, language string) schedule.Result {
+func resultOf(err error, language string) speechqueue.Result {
 	switch {
 	case err == nil:
-		return schedule.Result{Outcome: schedule.Answered}
+		return speechqueue.Result{Outcome: speechqueue.Answered}
 	case errors.Is(err, errSecondPass):
-		return schedule.Result{Outcome: schedule.FirstPass, Language: language}
+		return speechqueue.Result{Outcome: speechqueue.FirstPass, Language: language}
 	case errors.Is(err, errCrosstalk):
-		return schedule.Result{Outcome: schedule.Discarded}
+		return speechqueue.Result{Outcome: speechqueue.Discarded}
 	case errors.Is(err, asr.ErrRejected):
-		return schedule.Result{Outcome: schedule.Rejected, Err: err, RetryAfter: endpoint.RetryAfter(err)}
+		return speechqueue.Result{Outcome: speechqueue.Rejected, Err: err, RetryAfter: endpoint.RetryAfter(err)}
 	}
-	return schedule.Result{Outcome: schedule.Failed, Err: err, RetryAfter: endpoint.RetryAfter(err)}
+	return speechqueue.Result{Outcome: speechqueue.Failed, Err: err, RetryAfter: endpoint.RetryAfter(err)}
 }
 
 // request asks for the text of audio that ends with this utterance, and contains speech of the given length.
@@ -247,7 +247,9 @@ func (u *utterance) request(pcm []int16, length time.Duration) asr.Request {
 var errCrosstalk = errors.New("another microphone has the same speech")
 
 // transcribe returns the results of the utterances that are not crosstalk, or errCrosstalk if all are.
-func (r *recognizer) transcribe(ctx context.Context, kind schedule.Kind, b batch) (map[*utterance]asr.Result, error) {
+func (r *recognizer) transcribe(
+	ctx context.Context, kind speechqueue.Kind, b batch,
+) (map[*utterance]asr.Result, error) {
 	if r.client.Streaming() {
 		return r.stream(ctx, b[0])
 	}
@@ -262,7 +264,7 @@ func (r *recognizer) transcribe(ctx context.Context, kind schedule.Kind, b batch
 	if own == nil {
 		return nil, errCrosstalk
 	}
-	if kind == schedule.Passage {
+	if kind == speechqueue.Passage {
 		return r.secondPass(ctx, own, clips)
 	}
 	last, joined := own[len(own)-1], asr.Join(clips, r.client.SampleRate())

@@ -9,7 +9,7 @@ import (
 
 	"maille/node/transcribe/asr"
 	"maille/node/transcribe/endpoint"
-	"maille/node/transcribe/schedule"
+	"maille/node/transcribe/speechqueue"
 )
 
 func TestResultOf(t *testing.T) {
@@ -17,13 +17,13 @@ func TestResultOf(t *testing.T) {
 	busy := endpoint.ResponseError(&http.Response{
 		StatusCode: http.StatusServiceUnavailable, Header: http.Header{"Retry-After": {"7"}},
 	})
-	for err, want := range map[error]schedule.Result{
-		nil:              {Outcome: schedule.Answered},
-		errSecondPass:    {Outcome: schedule.FirstPass, Language: "fr"},
-		errCrosstalk:     {Outcome: schedule.Discarded},
-		refused:          {Outcome: schedule.Rejected, Err: refused},
-		context.Canceled: {Outcome: schedule.Failed, Err: context.Canceled},
-		busy:             {Outcome: schedule.Failed, Err: busy, RetryAfter: 7 * time.Second},
+	for err, want := range map[error]speechqueue.Result{
+		nil:              {Outcome: speechqueue.Answered},
+		errSecondPass:    {Outcome: speechqueue.FirstPass, Language: "fr"},
+		errCrosstalk:     {Outcome: speechqueue.Discarded},
+		refused:          {Outcome: speechqueue.Rejected, Err: refused},
+		context.Canceled: {Outcome: speechqueue.Failed, Err: context.Canceled},
+		busy:             {Outcome: speechqueue.Failed, Err: busy, RetryAfter: 7 * time.Second},
 	} {
 		if got := resultOf(err, "fr"); got != want {
 			t.Errorf("%v: got %+v, want %+v", err, got, want)

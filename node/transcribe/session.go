@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"maille/node/room"
-	"maille/node/transcribe/schedule"
 	"maille/node/transcribe/segment"
+	"maille/node/transcribe/speechqueue"
 	"maille/node/util/pause"
 	"maille/proto/livekit"
 	"maille/relay"
@@ -30,8 +30,8 @@ type session struct {
 	service    *Service
 	room       *room.Room
 	unit       *fault.Unit
-	recognizer *recognizer   // nil if there is no server that the room may use
-	queueRoom  schedule.Room // guarded by the recognizer's mutex
+	recognizer *recognizer      // nil if there is no server that the room may use
+	queueRoom  speechqueue.Room // guarded by the recognizer's mutex
 
 	mu       sync.Mutex               // guards the fields below
 	attached map[string][]*microphone // by identity; nil once the session has ended

@@ -9,15 +9,15 @@ import (
 	"maille/node/room/sid"
 	"maille/node/transcribe/asr"
 	"maille/node/transcribe/languages"
-	"maille/node/transcribe/schedule"
 	"maille/node/transcribe/segment"
+	"maille/node/transcribe/speechqueue"
 	transcribepb "maille/proto/transcribe"
 )
 
 // utterance is one participant's speech between two pauses.
 type utterance struct {
 	*sound
-	ticket *schedule.Ticket // guarded by the recognizer's mutex
+	ticket *speechqueue.Ticket // guarded by the recognizer's mutex
 
 	session  *session
 	replica  *replica // nil if the utterance is not stored
@@ -47,7 +47,7 @@ func (n *session) startUtterance(m *microphone, first segment.Chunk) *utterance 
 	u.record(transcribepb.Utterance_STARTED, asr.Result{}, nil)
 	u.audio.Append(first.PCM)
 	n.noteOverlaps(u)
-	n.recognizer.add(u, schedule.Utterance{
+	n.recognizer.add(u, speechqueue.Utterance{
 		Room: &n.queueRoom, Track: u.track, Language: u.language, Start: u.start, Stored: u.stored(), Noisy: noisy,
 	})
 	return u
@@ -57,7 +57,7 @@ func (u *utterance) stored() bool { return u.replica != nil }
 
 func (u *utterance) append(pcm []int16) {
 	before := u.duration()
-	if u.audio.Append(pcm); schedule.PreviewIsDue(before, u.duration()) {
+	if u.audio.Append(pcm); speechqueue.PreviewIsDue(before, u.duration()) {
 		u.session.recognizer.grown(u)
 	}
 }

@@ -1,7 +1,6 @@
 package signin
 
 import (
-	"crypto/rand"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -19,7 +18,7 @@ import (
 // logoutToken omits the claims whose value is nil.
 func (f *fixture) logoutToken(change jwt.MapClaims) string {
 	c := jwt.MapClaims{
-		"iss": issuer, "aud": "maille", "jti": rand.Text(), "iat": time.Now().Unix(), "exp": time.Now().Unix() + 120,
+		"iss": issuer, "aud": "maille", "jti": "1", "iat": time.Now().Unix(), "exp": time.Now().Unix() + 120,
 		"events": claims{"http://schemas.openid.net/event/backchannel-logout": claims{}},
 	}
 	maps.Copy(c, change)

@@ -1,4 +1,4 @@
-// Package schedule decides which utterances a node sends to one speech server, when, and in which requests. It knows
+// Package speechqueue decides which utterances a node sends to one speech server, when, and in which requests. It knows
 // their times and lengths, but not their audio or text. It does no I/O, reads no clock and takes no lock.
 //
 // The caller adds a Ticket for each utterance, sends the requests of Queue.Plan, and reports each result to Queue.Done.
@@ -19,4 +19,4 @@
 // The window is the number of concurrent requests. It shrinks when requests wait in the server (pace.go). A slow server
 // gets the newest speech first, and the waiting utterances of a track in one request (merge.go). An utterance whose
 // request has failed is retried alone, with exponential backoff (done.go).
-package schedule
+package speechqueue
