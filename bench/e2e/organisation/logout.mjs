@@ -10,7 +10,10 @@ export async function logOutAtProvider({ hall, deputy: office, link, report }) {
   const [client] = await admin("GET", `/town/clients?clientId=${oidc.client_id}`);
   await admin("PUT", `/town/clients/${client.id}`, {
     frontchannelLogout: false,
-    attributes: { "backchannel.logout.url": `${hall.deployment.served.nodes.lyon.http}/auth/backchannel-logout` },
+    attributes: {
+      "backchannel.logout.url": `${hall.deployment.served.nodes.lyon.http}/auth/backchannel-logout`,
+      "backchannel.logout.session.required": "true",
+    },
   });
   const home = await hall.signIn("deputy");
   for (const user of [office, home]) {
