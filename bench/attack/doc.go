@@ -87,7 +87,7 @@
 //   - Guessing PINs. Defence: sip.maxTries, sip.perNumber. Tests: sip.TestGuessing, sip.TestPINLimitPerNumber.
 //   - Webhook endpoints that hang. Defence: webhook.maxParallel per URL. Tests:
 //     webhook.TestSlowRoomsAndDeadTargetsDelayNobody.
-//   - CSRF against the console. Defence: Other origins are refused. Tests: admin.TestOtherPagesAreRefused.
+//   - CSRF against the console. Defence: Other origins are refused. Tests: console.TestOtherPagesAreRefused.
 //
 // # Meeting service
 //
