@@ -42,6 +42,7 @@ import drain from "./cases/drain.mjs";
 import idle, { joins } from "./cases/figures.mjs";
 import detour from "./cases/detour.mjs";
 import failover from "./cases/failover.mjs";
+import rejoin from "./cases/rejoin.mjs";
 import ffmpeg from "./cases/ffmpeg.mjs";
 import firefox from "./cases/firefox.mjs";
 import gated from "./cases/gated.mjs";
@@ -145,6 +146,7 @@ const after = [
   ...proxies,
   ...failover,
   ...detour,
+  ...rejoin,
   hungNode,
   ...matrix,
   ...soak,

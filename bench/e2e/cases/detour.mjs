@@ -11,7 +11,7 @@ import { continuousMicrophone, longestGap, recordPlayout } from "./failover.mjs"
 /** @typedef {Record<string, any>} Context what lib/act.mjs passes to each case of an act */
 /** @typedef {import("../network/deployment.mjs").Participant} Participant */
 
-const [HERE, THERE, THIRD] = ["paris", "lyon", "marseille"];
+export const [HERE, THERE, THIRD] = ["paris", "lyon", "marseille"];
 /** The direct path is used again after 10 s without loss. */
 const RETURN_SECONDS = 20;
 
@@ -22,7 +22,7 @@ const RETURN_SECONDS = 20;
  * @param {Participant["client"]} client Bob's
  * @param {string} [entry] the node that carries Bob's signalling
  */
-async function meet(ctx, browser, client, entry) {
+export async function meet(ctx, browser, client, entry) {
   ctx.tested = { browser, client };
   ctx.deployment = await Deployment.start(ctx, { regions: [HERE, THERE, THIRD], pathOf: () => ({ rtt: 40 }) });
   const audio = { prepare: continuousMicrophone, room: { publishDefaults: { dtx: false } } };
@@ -41,7 +41,7 @@ async function meet(ctx, browser, client, entry) {
  * @param {Context} ctx
  * @param {number} since
  */
-async function gap({ people: { ann, bob } }, since) {
+export async function gap({ people: { ann, bob } }, since) {
   return Math.max(...await all([longestGap(ann, bob, since), longestGap(bob, ann, since)]));
 }
 
