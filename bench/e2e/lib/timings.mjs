@@ -52,8 +52,8 @@ export const limits = {
   "failover-twice": { "destination lost: audio gap, 1pc": 3000, "destination lost: audio gap, 2pc": 3000 },
   "failover-false-alarms": {},
   // Firefox joins again, and livekit-client then ignores updates for 2.5 s.
-  "rejoin-page": { "node killed: audio gap, Firefox, page": 3000 },
-  "rejoin-2pc": { "node killed: audio gap, Firefox, 2pc": 5000 },
+  "rejoin-page": { "node killed: audio gap, Firefox, page": 2500 },
+  "rejoin-2pc": { "node killed: audio gap, Firefox, 2pc": 4000 },
   "group-move": { "group move: longest audio gap, Chromium": 1000, "group move: longest audio gap, Firefox": 1000 },
   "detour-chromium": { "path cut: audio gap, chromium": 2000, "path repaired: audio gap, chromium": 200 },
   "detour-firefox": { "path cut: audio gap, firefox": 2000, "path repaired: audio gap, firefox": 200 },
