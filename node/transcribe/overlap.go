@@ -12,34 +12,34 @@ import (
 // maxOverlaps limits the simultaneous utterances that one may be a copy of. Later ones are ignored.
 const maxOverlaps = 32
 
-// sound is the audio of an utterance. It does not refer to the utterance, or a meeting's overlaps would all stay in memory.
-type sound struct {
+// speech is the audio of an utterance. It does not refer to the utterance, or all overlaps would stay in memory.
+type speech struct {
 	start time.Time
 	audio asr.Audio
 }
 
-func (s *sound) clip() crosstalk.Clip {
+func (s *speech) clip() crosstalk.Clip {
 	return crosstalk.Clip{Start: s.start, PCM: s.audio.Samples()}
 }
 
 // overlaps holds what other microphones picked up during an utterance.
 type overlaps struct {
-	mu     sync.Mutex // guards sounds
-	sounds []*sound
+	mu     sync.Mutex // guards voices
+	voices []*speech
 }
 
-func (o *overlaps) add(s *sound) {
+func (o *overlaps) add(s *speech) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if len(o.sounds) < maxOverlaps {
-		o.sounds = append(o.sounds, s)
+	if len(o.voices) < maxOverlaps {
+		o.voices = append(o.voices, s)
 	}
 }
 
 func (o *overlaps) clips() (clips []crosstalk.Clip) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	for _, s := range o.sounds {
+	for _, s := range o.voices {
 		clips = append(clips, s.clip())
 	}
 	return clips
@@ -48,8 +48,8 @@ func (o *overlaps) clips() (clips []crosstalk.Clip) {
 // noteOverlaps links a new utterance with those in progress.
 func (n *session) noteOverlaps(u *utterance) {
 	for _, other := range n.speaking {
-		u.overlaps.add(other.sound)
-		other.overlaps.add(u.sound)
+		u.overlaps.add(other.speech)
+		other.overlaps.add(u.speech)
 	}
 	n.speaking = append(n.speaking, u)
 }

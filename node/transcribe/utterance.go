@@ -16,7 +16,7 @@ import (
 
 // utterance is one participant's speech between two pauses.
 type utterance struct {
-	*sound
+	*speech
 	ticket *speechqueue.Ticket // guarded by the recognizer's mutex
 
 	session  *session
@@ -39,7 +39,7 @@ type utterance struct {
 func (n *session) startUtterance(m *microphone, first segment.Chunk) *utterance {
 	name, noisy, shared := m.speaker.describe()
 	u := &utterance{
-		sound: &sound{start: first.Start}, session: n, replica: n.replica, speaker: m.speaker, id: sid.New("SG_"),
+		speech: &speech{start: first.Start}, session: n, replica: n.replica, speaker: m.speaker, id: sid.New("SG_"),
 		name: name, track: string(m.track.ID()), language: n.language, prompt: n.prompt, shared: shared,
 		spoken: first.Start,
 	}

@@ -27,7 +27,7 @@ func (c *checker) checkPrivateChat(s Event) {
 	}
 }
 
-// mayBeInvited reports whether a SendToGroup may have left its participant in the main room, as a companion.
+// mayBeInvited reports whether a SendToGroup may only have invited its participant, who sits in the meeting room.
 func (c *checker) mayBeInvited(call Event) bool {
 	later := func(o Event) bool {
 		return o.Name == SendToGroup && o.Identity == call.Identity && o.Reason != Accepted && o.At >= call.Since

@@ -58,7 +58,7 @@ func trace(cost [][]int32, a, b []string) alignment {
 // Distance returns the number of substitutions, insertions and deletions that turn a into b.
 func Distance(a, b []string) int { return int(costs(a, b)[len(a)][len(b)]) }
 
-// Matches returns the words that stay when a is turned into b.
+// Matches returns the words that a and b have in common, in their alignment with the fewest edits.
 func Matches(a, b []string) []Match { return trace(costs(a, b), a, b).matches }
 
 // Anchors returns the matches that are next to another one, because a lone "the" may match anywhere.
@@ -95,7 +95,7 @@ func Errors(references [][]string, text []string, continues bool) []int {
 	return errors
 }
 
-// Latencies returns, in ascending order, how much later than it was said each anchored word was shown.
+// Latencies returns the sorted delays from speech to display, for the words that Anchors finds in both.
 func Latencies(said, shown Timed) (latencies []float64) {
 	for _, m := range Anchors(said.Words, shown.Words) {
 		latencies = append(latencies, shown.Times[m.B]-said.Times[m.A])

@@ -72,7 +72,7 @@ func (s *Service) followInvitation(c *webapi.Call) error {
 	return s.send(c, who, group, false)
 }
 
-// companions returns the result of companionsAmong for a meeting.
+// companions returns the participants who have said that they sit in the meeting room, keyed by Attendee.Person.
 func (s *Service) companions(c *webapi.Call) map[string]bool {
 	tabs := s.api.Decisions.Companions(c.Controls)
 	if len(tabs) == 0 {
@@ -107,7 +107,7 @@ func companionsAmong(tabs, present []string) map[string]bool {
 	return companions
 }
 
-// inviteCompanions turns members of groups that are about to open into invited ones.
+// inviteCompanions changes groups before they open, so that companions are asked to join instead of being moved.
 func (s *Service) inviteCompanions(c *webapi.Call, groups *meetpb.Groups) {
 	companions, now := s.companions(c), s.api.Now()
 	var invited []rights.Attendee

@@ -37,7 +37,7 @@ type order int
 
 const (
 	oldestFirst order = iota
-	// newestFirst is for the subtitles of a slow server, which would otherwise all be old.
+	// newestFirst keeps subtitles current when the speech server cannot transcribe every utterance in time.
 	newestFirst
 )
 

@@ -104,19 +104,19 @@ func Score(m minutes.Minutes) Report {
 	r := Report{Found: []Finding{}, Missed: []Finding{}, Invented: []Finding{}, Unsupported: []Finding{}}
 	r.addUnsupported(Decision, m.DecisionItems())
 	r.addUnsupported(Action, m.ActionItems())
-	var sound []entry
+	var valid []entry
 	for _, e := range slices.Concat(entriesOf(Decision, m.Decisions...), entriesOf(Action, m.Actions...)) {
 		if flaw := e.flaw(); flaw != "" {
 			r.Invented = append(r.Invented, Finding{Kind: e.kind, Written: e.text, Reason: flaw})
 		} else {
-			sound = append(sound, e)
+			valid = append(valid, e)
 		}
 	}
 	for _, f := range facts {
 		if f.kind == "" {
 			continue
 		}
-		if finding := f.find(sound, m.Superseded); finding.Written != "" && finding.Reason == "" {
+		if finding := f.find(valid, m.Superseded); finding.Written != "" && finding.Reason == "" {
 			r.Found = append(r.Found, finding)
 		} else {
 			r.Missed = append(r.Missed, finding)
