@@ -152,6 +152,46 @@ func TestGroups(t *testing.T) {
 }
 
 // The main room stays empty for longer than its timeout, and the node that has opened the groups dies.
+// An SDK must be told to unpublish its screen. The page stops its own, and would blame a host for that message, or for
+// a withdrawn permission.
+func TestMoveToAGroupStopsAScreen(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, host, link := startWebinar(t, 9510)
+		var mu sync.Mutex
+		var told []string
+		share := func(name string, page bool) *visitor {
+			v := c.visit("lyon", name, link)
+			record := func(m *livekit.SignalResponse) {
+				mu.Lock()
+				defer mu.Unlock()
+				if sid := m.GetTrackUnpublished().GetTrackSid(); sid != "" {
+					told = append(told, name+" unpublishes "+sid[:len("TR_VS")])
+				}
+				for _, p := range m.GetUpdate().GetParticipants() {
+					if len(p.GetPermission().GetCanPublishSources()) > 0 {
+						told = append(told, name+" sees a permission withdrawn")
+					}
+				}
+			}
+			v.connectsWith(client.Options{Token: v.gets("guest").firstToken, BuiltInPage: page, OnSignal: record}, "")
+			v.PublishAudio(30)
+			if !v.shareScreen() {
+				t.Fatalf("%s cannot share a screen", name)
+			}
+			return v
+		}
+		page, sdk := share("Page", true), share("SDK", false)
+		time.Sleep(3 * time.Second) // both clients have registered their tracks
+
+		host.act("groups/open", groupsOf([]*visitor{page, sdk}))
+		page.movesTo("1")
+		sdk.movesTo("1")
+		mu.Lock()
+		defer mu.Unlock()
+		wantLines(t, "the messages before the move", told, "SDK unpublishes TR_VS")
+	})
+}
+
 func TestGroupTimerOutlastsTheMainRoomAndANode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, host, link := startWebinar(t, 9502)

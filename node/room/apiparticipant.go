@@ -13,6 +13,7 @@ import (
 	"maille/node/auth"
 	"maille/node/room/changelog"
 	"maille/node/room/liveness"
+	"maille/node/room/quirks"
 	"maille/proto/livekit"
 	roompb "maille/proto/room"
 )
@@ -175,6 +176,9 @@ func (p *Participant) moveToRoom(m *livekit.MoveParticipantRequest) (*livekit.Mo
 	if !p.room.env.Allows(p.claims.Key, m.DestinationRoom) {
 		return nil, status.Errorf(codes.PermissionDenied,
 			"room %q is outside the scope of the API key that issued the token of %q", m.DestinationRoom, p.identity)
+	}
+	if m.StopScreen && !p.quirks.Has(quirks.StopsScreenOnMove) {
+		p.publisher.TellScreenEnded()
 	}
 	p.move(p.token.forRoom(m.DestinationRoom))
 	return new(livekit.MoveParticipantResponse), nil

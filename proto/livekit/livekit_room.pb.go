@@ -1167,6 +1167,7 @@ type MoveParticipantRequest struct {
 	Room            string                 `protobuf:"bytes,1,opt,name=room,proto3" json:"room,omitempty"`
 	Identity        string                 `protobuf:"bytes,2,opt,name=identity,proto3" json:"identity,omitempty"`
 	DestinationRoom string                 `protobuf:"bytes,3,opt,name=destination_room,json=destinationRoom,proto3" json:"destination_room,omitempty"`
+	StopScreen      bool                   `protobuf:"varint,1000,opt,name=stop_screen,json=stopScreen,proto3" json:"stop_screen,omitempty"` // maille only: the client does not bring a shared screen to the destination
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1220,6 +1221,13 @@ func (x *MoveParticipantRequest) GetDestinationRoom() string {
 		return x.DestinationRoom
 	}
 	return ""
+}
+
+func (x *MoveParticipantRequest) GetStopScreen() bool {
+	if x != nil {
+		return x.StopScreen
+	}
+	return false
 }
 
 type PerformRpcRequest struct {
@@ -1665,11 +1673,13 @@ const file_livekit_livekit_room_proto_rawDesc = "" +
 	"\x19ForwardParticipantRequest\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12)\n" +
-	"\x10destination_room\x18\x03 \x01(\tR\x0fdestinationRoom\"s\n" +
+	"\x10destination_room\x18\x03 \x01(\tR\x0fdestinationRoom\"\x95\x01\n" +
 	"\x16MoveParticipantRequest\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12)\n" +
-	"\x10destination_room\x18\x03 \x01(\tR\x0fdestinationRoom\"\xbc\x01\n" +
+	"\x10destination_room\x18\x03 \x01(\tR\x0fdestinationRoom\x12 \n" +
+	"\vstop_screen\x18\xe8\a \x01(\bR\n" +
+	"stopScreen\"\xbc\x01\n" +
 	"\x11PerformRpcRequest\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x121\n" +
 	"\x14destination_identity\x18\x02 \x01(\tR\x13destinationIdentity\x12\x16\n" +

@@ -42,10 +42,14 @@ export async function split(ctx) {
   await send(user, ["Phone"], 2);
   await user.page.dragAndDrop('#assignment .person:has-text("Application")', "#assignment .room:last-child");
   await user.check("assignment", "#assignment .room");
+  await application.do(10, async ({ room }) => { await room.localParticipant.setScreenShareEnabled(true); });
+  await shows(user.page, ".big .who", "Application");
   await user.press("#assignment-open");
   await all([meets(member, "Firefox"), meets(firefox, "Member"), meets(chair)]);
   await until("livekit-client is with the caller", 15, () => application.do(5, ({ room }) =>
-    room.name.includes("-group-") && room.remoteParticipants.size === 1));
+    room.state === "connected" && room.name.includes("-group-") && room.remoteParticipants.size === 1));
+  const brought = await application.do(5, ({ room }) => room.localParticipant.trackPublications.size);
+  assert(brought === 0, "livekit-client has brought its screen to the group");
   await gapsOf([member, firefox]);
 
   await say(firefox.view.page, "for the group");
@@ -123,10 +127,15 @@ export async function choose({ chamber }) {
   await host.press("#groups-open");
   await guest.press("#groups-list");
   await guest.check("choose", "#groups .enter");
+  await guest.page.evaluate(() => { // a screen reader also announces a problem that lasts only for the move
+    const problems = document.getElementById("problems"), record = () => window.problemsShown += problems.textContent;
+    window.problemsShown = "";
+    new MutationObserver(record).observe(problems, { childList: true, characterData: true, subtree: true });
+  });
   await guest.press("#groups .part:last-child .enter");
   await meets(member);
   const state = await member.do(5, (client) => [Boolean(client.sender("screen")),
-    document.getElementById("microphone").classList.contains("off"), document.getElementById("problems").textContent]);
+    document.getElementById("microphone").classList.contains("off"), window.problemsShown]);
   assert(state.join() === "false,true,", `after the move, the screen, the mute state and the problems are ${state}`);
   await host.press("#groups-end");
   await meets(member, "Application", "Chair", "Firefox", "Phone");

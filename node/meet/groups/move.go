@@ -2,11 +2,9 @@ package groups
 
 import (
 	"context"
-	"slices"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"maille/node/api"
@@ -52,24 +50,7 @@ func (s *Service) move(ctx context.Context, p webapi.Occupant, to string, region
 	if err := s.rooms.Ensure(ctx, to, regions); err != nil {
 		return err
 	}
-	if err := s.stopScreen(ctx, p); err != nil {
-		return webapi.UnlessGone(err)
-	}
-	q := &livekit.MoveParticipantRequest{Room: p.Room, Identity: p.Identity, DestinationRoom: to}
+	q := &livekit.MoveParticipantRequest{Room: p.Room, Identity: p.Identity, DestinationRoom: to, StopScreen: true}
 	_, err := api.MoveParticipant.Call(ctx, s.rooms.Call, q)
 	return webapi.UnlessGone(err)
-}
-
-// stopScreen withdraws the right to share a screen, because an SDK would publish it again in the next room. The join
-// there restores that right.
-func (s *Service) stopScreen(ctx context.Context, p webapi.Occupant) error {
-	isScreen := func(t *livekit.TrackInfo) bool { return t.Source == livekit.TrackSource_SCREEN_SHARE }
-	if !slices.ContainsFunc(p.Tracks, isScreen) {
-		return nil
-	}
-	permission := proto.CloneOf(p.Permission)
-	permission.CanPublishSources = []livekit.TrackSource{livekit.TrackSource_CAMERA, livekit.TrackSource_MICROPHONE}
-	q := &livekit.UpdateParticipantRequest{Room: p.Room, Identity: p.Identity, Permission: permission}
-	_, err := api.UpdateParticipant.Call(ctx, s.rooms.Call, q)
-	return err
 }

@@ -254,6 +254,23 @@ func (p *Publisher) Permitted() {
 	maps.DeleteFunc(p.pending, func(_ string, pub *publication) bool { return end(pub) })
 }
 
+// TellScreenEnded makes the client unpublish its screen and that screen's audio. An SDK would otherwise publish them
+// again in its next session. The caller must end this session, because the node keeps the tracks.
+func (p *Publisher) TellScreenEnded() {
+	tell := func(pub *publication) {
+		switch pub.info.Source {
+		case livekit.TrackSource_SCREEN_SHARE, livekit.TrackSource_SCREEN_SHARE_AUDIO:
+			p.p.Tell(&livekit.TrackUnpublishedResponse{TrackSid: pub.info.Sid})
+		}
+	}
+	for _, pub := range p.published {
+		tell(pub)
+	}
+	for _, pub := range p.pending {
+		tell(pub)
+	}
+}
+
 // Limits on the entries and size of a SubscriptionPermission, which is sent to every node of the room.
 const (
 	maxPermissions     = 1000

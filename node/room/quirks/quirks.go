@@ -98,6 +98,9 @@ const (
 	OffersOnRequest
 	// PageExtensions: the built-in page can request shared audio and the full roster, from its version 1.1.
 	PageExtensions
+	// StopsScreenOnMove: the built-in page stops sharing its screen when it enters another room. It would take an
+	// unpublished screen for a host's decision.
+	StopsScreenOnMove
 )
 
 // ResumeSettleTime is how long a client with FragileResume takes to resume: it waits for 1 s after its offer, and the
@@ -128,6 +131,7 @@ var table = []struct {
 	{OneOffer, func(c *livekit.ClientInfo, single bool) bool { return single && c.GetOtherSdks() == ViaHTTP }},
 	{QuietAfterRejoin, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS && !isPage(c) }},
 	{SyncStreams | DataReceipts | OffersOnRequest, func(c *livekit.ClientInfo, _ bool) bool { return isPage(c) }},
+	{StopsScreenOnMove, func(c *livekit.ClientInfo, _ bool) bool { return isPage(c) }},
 	{PageExtensions, func(c *livekit.ClientInfo, _ bool) bool { return isPage(c) && version(c.GetVersion()) > 1 }},
 	{ShortResend, func(c *livekit.ClientInfo, _ bool) bool {
 		// Version 1 does not resend at all. The built-in page reports it too, and resends everything immediately.
