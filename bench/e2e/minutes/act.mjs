@@ -12,7 +12,7 @@ import { signIn, startProvider } from "../lib/provider.mjs";
 import { Deployment } from "../network/deployment.mjs";
 import { PORT as PROVIDER_PORT, startProxy } from "../organisation/providers.mjs";
 import { installMicrophone } from "./page/microphone.mjs";
-import { processOf, runtimesOf } from "./runtime.mjs";
+import { enginesOf, peakMemoryOf, processOf, runtimesOf } from "./runtime.mjs";
 import { ACTIONS, AMOUNT, DECISIONS, TURNS, UNDECIDED, VOICES, synthesise } from "./script.mjs";
 
 const REGION = "paris", TITLE = "Commission des travaux", CARD = "[data-kind=minutes]";
@@ -79,15 +79,18 @@ async function storedItem(kind) {
   return { ...item, content: file && await (await fetch(file.url)).json() };
 }
 
-/** Waits for a document, and saves it among the artefacts. */
-async function awaitDocument({ page, deployment }, kind, seconds) {
-  let item;
+/** Waits for a document, saves it among the artefacts, and reports the memory of the processes that write it. */
+async function awaitDocument({ page, deployment, report }, kind, seconds) {
+  const writersOf = kind === "minutes" ? runtimesOf : enginesOf;
+  let item, memory = 0;
   await until(`the ${kind} document is ready`, seconds, async () => {
     await sleep(1000); // the engines only get the CPU time that is left over
+    memory = Math.max(memory, await peakMemoryOf(await writersOf(deployment.served.child(REGION).pid)));
     item = await page.evaluate(storedItem, kind);
     if (item.state === "failed") throw new Hopeless(`the ${kind} document has failed`);
     return item.state === "ready" || item;
   });
+  report.measure(`peak memory for the ${kind}`, memory / 1e6, "MB");
   await writeFile(path.join(deployment.out, `${kind}.json`), JSON.stringify(item.content, null, 1));
   return item.content;
 }

@@ -1,4 +1,4 @@
-// Finds the language model's runtime among the processes that a node has started.
+// Finds the speech engine and the language model's runtime among the processes that a node has started.
 import { readFile, readdir } from "node:fs/promises";
 
 /**
@@ -11,11 +11,33 @@ export async function processOf(pid) {
   return state && state !== "Z" ? { pid: Number(pid), name, parent: Number(parent) } : undefined;
 }
 
+const RUNTIME = "llama-server";
+
+/** @param {number} node its process ID */
+async function childrenOf(node) {
+  const all = await Promise.all((await readdir("/proc")).filter(Number).map(processOf));
+  return all.filter((p) => p !== undefined).filter(({ parent }) => parent === node);
+}
+
 /**
  * @param {number} node its process ID
  * @returns {Promise<number[]>} the IDs of its children that are llama-server
  */
-export async function runtimesOf(node) {
-  const all = await Promise.all((await readdir("/proc")).filter(Number).map(processOf));
-  return all.filter((p) => p?.parent === node && p.name === "llama-server").map(({ pid }) => pid);
+export const runtimesOf = async (node) =>
+  (await childrenOf(node)).filter(({ name }) => name === RUNTIME).map(({ pid }) => pid);
+
+/**
+ * @param {number} node its process ID
+ * @returns {Promise<number[]>} the IDs of its other children, which are the speech engine
+ */
+export const enginesOf = async (node) =>
+  (await childrenOf(node)).filter(({ name }) => name !== RUNTIME).map(({ pid }) => pid);
+
+/**
+ * @param {number[]} pids
+ * @returns {Promise<number>} the sum of their peak resident memory in bytes, which includes mapped files
+ */
+export async function peakMemoryOf(pids) {
+  const statuses = await Promise.all(pids.map((pid) => readFile(`/proc/${pid}/status`, "utf8").catch(() => "")));
+  return statuses.reduce((sum, status) => sum + 1024 * Number(status.match(/VmHWM:\s*(\d+)/)?.[1] ?? 0), 0);
 }
