@@ -32,8 +32,17 @@ func noise(f *dsp.Frame, frame int) {
 	}
 }
 
-// BenchmarkCall measures 20 ms of a G.711 call in which the caller speaks and hears the room's three loudest speakers.
+// BenchmarkCall measures the audio processing for 20 ms of a G.711 call, without sockets and signalling. A caller hears
+// at most three speakers.
 func BenchmarkCall(b *testing.B) {
+	b.Run("silence", func(b *testing.B) { benchmarkCall(b, 0, false) })
+	b.Run("hears_one", func(b *testing.B) { benchmarkCall(b, 1, false) })
+	b.Run("hears_three", func(b *testing.B) { benchmarkCall(b, 3, false) })
+	b.Run("speaks", func(b *testing.B) { benchmarkCall(b, 0, true) })
+	b.Run("speaks_and_hears_three", func(b *testing.B) { benchmarkCall(b, 3, true) })
+}
+
+func benchmarkCall(b *testing.B, speakers int, callerSpeaks bool) {
 	l := newSession()
 	if err := l.acceptOffer([]byte(session + "m=audio 4000 RTP/AVP 8\r\n")); err != nil {
 		b.Fatal(err)
@@ -44,7 +53,7 @@ func BenchmarkCall(b *testing.B) {
 	}
 	var others []*microphone
 	var heard []media.Recordable
-	for range 3 {
+	for range speakers {
 		o, err := newMicrophone()
 		if err != nil {
 			b.Fatal(err)
@@ -64,7 +73,10 @@ func BenchmarkCall(b *testing.B) {
 			noise(&f, i)
 			o.speak(&f, true, time.Unix(0, at), at)
 		}
-		noise(&f, i)
+		f = dsp.Frame{}
+		if callerSpeaks {
+			noise(&f, i)
+		}
 		payload, _ := phone.Encode(nil, &f)
 		b.StartTimer()
 		l.player.Push(dsp.Packet{Seq: uint16(i), Timestamp: uint32(i * 160), Payload: payload, Arrived: at})
@@ -73,5 +85,5 @@ func BenchmarkCall(b *testing.B) {
 		e.render(at, &out)
 		l.send(&out)
 	}
-	b.ReportMetric(float64(dsp.FrameTime)/(float64(b.Elapsed())/float64(b.N)), "calls/core")
+	b.ReportMetric(100*float64(b.Elapsed())/float64(b.N)/float64(dsp.FrameTime), "%core")
 }

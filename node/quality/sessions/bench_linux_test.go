@@ -64,6 +64,34 @@ func BenchmarkMillionSessions(b *testing.B) {
 	})
 }
 
+// BenchmarkHourOfSessions measures the disk space of 200 concurrent sessions whose bitrates and RTT vary. The size
+// includes the room that bbolt has allocated ahead.
+func BenchmarkHourOfSessions(b *testing.B) {
+	const sessions = 200
+	for b.Loop() {
+		c := &testCluster{storetest.Network(b), b, b.TempDir()}
+		n := c.start("paris", func(*config.Config) {})
+		random, start := rand.New(rand.NewPCG(1, 2)), time.Now().Add(-time.Hour)
+		batch := make([]archive.Checkpoint, sessions)
+		for i := range batch {
+			batch[i].Part = newSession(random, start, fmt.Sprint("user-", i), i/5)
+		}
+		check(b, n.disk.do(b.Context(), func(a *archive.Archive) error {
+			for elapsed := checkpointInterval; elapsed <= time.Hour; elapsed += checkpointInterval {
+				now := start.Add(elapsed)
+				for i := range batch {
+					batch[i] = extend(random, batch[i].Part, now, varyingSample)
+				}
+				if err := a.Write(now, archive.Sessions, batch); err != nil {
+					return err
+				}
+			}
+			b.ReportMetric(float64(a.Size())/1024/sessions, "KiB/session")
+			return nil
+		}))
+	}
+}
+
 // evict drops the files in dir from the page cache.
 func evict(b *testing.B, dir string) {
 	files, _ := filepath.Glob(filepath.Join(dir, "*.db"))
@@ -74,24 +102,50 @@ func evict(b *testing.B, dir string) {
 	}
 }
 
+// typicalSession has lasted for one checkpoint.
 func typicalSession(random *rand.Rand, end time.Time, identity string, meeting int) archive.Checkpoint {
-	p := &pb.Session{
+	return extend(random, newSession(random, end.Add(-checkpointInterval), identity, meeting), end, steadySample)
+}
+
+func newSession(random *rand.Rand, start time.Time, identity string, meeting int) *pb.Session {
+	return &pb.Session{
 		Sid: fmt.Sprintf("PA_%012x", random.Int64N(1<<48)), Identity: identity, Kind: "standard",
 		Room: fmt.Sprint("meeting-", meeting), RoomSid: fmt.Sprintf("RM_%012x", meeting),
-		StartMs: end.UnixMilli() - 15_000, EndMs: end.UnixMilli(), LeaveReason: left,
+		StartMs: start.UnixMilli(), EndMs: start.UnixMilli(), LeaveReason: left,
 		Node: "paris", Region: "paris", EntryNode: "paris", Placement: "lowest measured RTT", Transport: "udp",
 		Prefix:    fmt.Sprintf("10.%d.%d.0/24", random.IntN(20), random.IntN(256)),
 		Client:    &pb.Client{Sdk: "JS", Version: "2.25.0", Os: "Linux", Browser: "Chrome", BrowserVersion: "140.0"},
 		JoinSteps: []*pb.JoinStep{{Name: "signalling", DurationMs: 40}, {Name: "ice", DurationMs: 60}, {Name: "dtls", DurationMs: 40}},
 	}
+}
+
+// extend continues a session until end, with a sample every 5 s.
+func extend(random *rand.Rand, p *pb.Session, end time.Time, sample func(*rand.Rand) *pb.Sample) archive.Checkpoint {
 	c := archive.Checkpoint{Part: p}
-	for at := p.StartMs + 5000; at <= p.EndMs; at += 5000 {
-		s := &pb.Sample{TimeMs: at, DurationMs: 5000, RttMs: 25, UpKbps: 1500, DownKbps: 2500, EstimateKbps: 5000, LayerWanted: 3, LayerSent: 3}
-		if random.IntN(30) == 0 {
-			s.Quality, s.Cause, s.DownLossPermille = pb.Quality_POOR, pb.Cause_DOWNLINK, 200
-		}
+	for at := p.EndMs + 5000; at <= end.UnixMilli(); at += 5000 {
+		s := sample(random)
+		s.TimeMs, s.DurationMs = at, 5000
 		part.Add(p, s)
 		c.Samples = append(c.Samples, s)
 	}
+	p.EndMs = end.UnixMilli()
 	return c
+}
+
+func steadySample(random *rand.Rand) *pb.Sample {
+	s := &pb.Sample{RttMs: 25, UpKbps: 1500, DownKbps: 2500, EstimateKbps: 5000, LayerWanted: 3, LayerSent: 3}
+	if random.IntN(30) == 0 {
+		s.Quality, s.Cause, s.DownLossPermille = pb.Quality_POOR, pb.Cause_DOWNLINK, 200
+	}
+	return s
+}
+
+// varyingSample comes from a participant who also receives media from another node.
+func varyingSample(random *rand.Rand) *pb.Sample {
+	s := steadySample(random)
+	s.NodeCpuPercent, s.LinkPeer, s.LinkRttMs = 30, "lyon", 10
+	for _, value := range []*uint32{&s.RttMs, &s.UpKbps, &s.DownKbps, &s.EstimateKbps, &s.NodeCpuPercent} {
+		*value += random.Uint32N(*value / 2)
+	}
+	return s
 }
