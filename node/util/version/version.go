@@ -9,7 +9,7 @@ import (
 
 // Release is the latest numbered release. Raise it, and the Helm chart's appVersion, in the commit that gets the tag of
 // the same name.
-const Release = "v1.3.0"
+const Release = "v1.4.0"
 
 // deploy/release sets these with the linker's -X flag.
 var linkedVersion, linkedCommit string
