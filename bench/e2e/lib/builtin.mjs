@@ -12,7 +12,10 @@ export function installClient() {
     const participant = participants.get(identity) ?? [...participants.values()].find((p) => p.shortName === identity);
     return participant?.tracks.find((track) => track.source === SOURCES[source]);
   };
-  const fixedSizes = new Map();
+  // They outlast the track's sid, which changes when its publisher rejoins.
+  const fixedSizes = [];
+  const fixedSizeOf = (sid) =>
+    fixedSizes.findLast(({ identity, source }) => trackOf(identity, source)?.sid === sid)?.size;
   const toggle = (input) => (on) => {
     if (call().controller.state.inputs[input].wanted !== on) document.getElementById(input).click();
   };
@@ -45,9 +48,9 @@ export function installClient() {
     resize(identity, source, { width, height }) {
       const { session, state } = call();
       Object.assign(this.remote(identity, source).element.style, { width: `${width}px`, height: `${height}px` });
-      fixedSizes.set(trackOf(identity, source).sid, { width, height, fps: 0 });
+      fixedSizes.push({ identity, source, size: { width, height, fps: 0 } });
       session.watch = (sizes) => Object.getPrototypeOf(session).watch
-        .call(session, new Map([...sizes].map(([sid, size]) => [sid, fixedSizes.get(sid) ?? size])));
+        .call(session, new Map([...sizes].map(([sid, size]) => [sid, fixedSizeOf(sid) ?? size])));
       session.watch(state.stage.sizes);
     },
     quality(identity, source, level) {
