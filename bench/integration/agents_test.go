@@ -139,6 +139,27 @@ func TestAgentJob(t *testing.T) {
 	})
 }
 
+// LiveKit's workers report success for a job that they were told to terminate. The job has failed nevertheless.
+func TestTerminatedJobIsRestarted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 9511, 20*time.Millisecond, "paris", "lyon")
+		w := c.worker("lyon", "", false)
+		c.Join("paris", "standup", "ann")
+		first := w.accept("scribe").Job // its agent never joins
+		if got := w.read().GetTermination().GetJobId(); got != first.Id {
+			t.Fatalf("terminated job %q, want %q", got, first.Id)
+		}
+		report := &livekit.UpdateJobStatus{JobId: first.Id, Status: livekit.JobStatus_JS_SUCCESS}
+		w.send(&livekit.WorkerMessage{Message: &livekit.WorkerMessage_UpdateJob{UpdateJob: report}})
+
+		timeout := time.AfterFunc(10*time.Second, func() { _ = w.ws.CloseNow() })
+		defer timeout.Stop()
+		if again := w.accept("scribe").Job; again.Id == first.Id {
+			t.Errorf("the job %s was offered again", again.Id)
+		}
+	})
+}
+
 // An agent that connects after its room has ended is rejected, so it does not reopen the room. It is also rejected by
 // the next room with the same name, which gets its own agent.
 func TestLateAgent(t *testing.T) {

@@ -46,7 +46,8 @@ func Settle(h Held, entry *meshpb.AgentRun, now time.Time) Outcome {
 	status := entry.Job.State.Status
 	over := status == livekit.JobStatus_JS_SUCCESS || status == livekit.JobStatus_JS_FAILED
 	switch {
-	case ended && status == h.Status:
+	// A worker also reports the end of a job that it was told to terminate. That must not prevent the restart.
+	case ended && status == h.Status, ended && over && h.Claimed && entry.Job.State.WorkerId == h.Worker:
 		return Outcome{Drop: true}
 	case ended:
 		run := proto.CloneOf(entry)

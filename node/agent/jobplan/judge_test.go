@@ -109,7 +109,12 @@ func TestSettle(t *testing.T) {
 		"worker says success": {held: held(success, false), entry: run(2, "AJ_1", running), write: success, worker: "old"},
 		"success is recorded": {held: held(success, false), entry: run(2, "AJ_1", success), drop: true},
 		"agent left":          {held: held(running, false), entry: run(2, "AJ_1", failed), terminate: true, drop: true},
-		"claimed":             {held: held(running, true), entry: run(2, "AJ_1", failed), write: running, worker: "new"},
+		"ended while away":    {held: held(success, true), entry: run(2, "AJ_1", failed), write: success, worker: "old"},
+		"answers a termination": {
+			held:  Held{Worker: "old", Run: run(2, "AJ_1", failed), Status: success, Claimed: true},
+			entry: run(2, "AJ_1", failed), drop: true,
+		},
+		"claimed": {held: held(running, true), entry: run(2, "AJ_1", failed), write: running, worker: "new"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := Settle(tt.held, tt.entry, time.Unix(1, 0))
