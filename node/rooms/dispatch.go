@@ -114,38 +114,52 @@ func (d dispatcher) forward(ctx context.Context, record *meshpb.Room, c call) (o
 }
 
 func (d dispatcher) forwardTo(ctx context.Context, nodes []string, record *meshpb.Room, c call) (open bool, err error) {
+	return askInTurn(ctx, nodes, record.Name, c.kind, func(node string) (*meshpb.RoomAnswer, error) {
+		return d.callNode(ctx, node, record, c)
+	})
+}
+
+// askInTurn follows the nodes' redirects until one has executed the call. Its results are those of forward.
+func askInTurn(
+	ctx context.Context, nodes []string, room string, kind callKind, ask func(node string) (*meshpb.RoomAnswer, error),
+) (open bool, err error) {
 	var unreachable []string
+	referrers := make(map[string]string) // by the node that they have named
 	for moves := 0; len(nodes) > 0; {
 		node := nodes[0]
 		nodes = nodes[1:]
-		a, failed := d.callNode(ctx, node, record, c)
+		a, failed := ask(node)
 		code := status.Code(failed)
 		timedOut := ctx.Err() == nil && (code == codes.DeadlineExceeded || code == codes.Canceled)
 		_, down := errors.AsType[*cluster.UnreachableError](failed)
 		switch {
-		case nodeFailed(failed) && c.kind == reads:
+		case nodeFailed(failed) && kind == reads:
 		case down:
 			err, unreachable = failed, append(unreachable, node)
 		case code == codes.Unavailable:
 			err = failed // the error already names the cause, which may be another node
-		case code == codes.Unimplemented || timedOut && c.kind == reads:
+		case code == codes.Unimplemented || timedOut && kind == reads:
 			err = status.Errorf(codes.Unavailable,
-				"node %s, which serves room %q, is not responding: %s", node, record.Name,
+				"node %s, which serves room %q, is not responding: %s", node, room,
 				status.Convert(failed).Message())
-		case timedOut && c.kind != awaitsClient: // that timeout is caused by the participant, not the node
+		case timedOut && kind != awaitsClient: // that timeout is caused by the participant, not the node
 			return true, status.Errorf(codes.Unavailable, "node %s, which serves room %q, did not respond and "+
-				"may still execute the request; check the room's state before you retry", node, record.Name)
+				"may still execute the request; check the room's state before you retry", node, room)
 		case failed != nil:
 			return true, failed
 		case slices.Contains(unreachable, a.Node):
 		case a.Node != "" && moves < len(nodes)+2: // a participant can move between nodes during the lookup
 			moves++
+			referrers[a.Node] = node
 			nodes = append([]string{a.Node}, slices.DeleteFunc(nodes, func(n string) bool { return n == a.Node })...)
 		case a.Node != "":
 			return true, status.Errorf(codes.Unavailable,
-				"the participant is migrating between the nodes of room %q; retry", record.Name)
+				"the participant is migrating between the nodes of room %q; retry", room)
 		case !a.Absent:
 			return true, nil
+		case referrers[node] != "": // the node has restarted, and the participant may have resumed elsewhere
+			nodes = slices.Insert(nodes, 0, referrers[node])
+			delete(referrers, node)
 		}
 	}
 	return false, err
