@@ -33,6 +33,7 @@ export class Rig extends EventEmitter {
   faulty = new Set();
   /** The number of faults that cut each direction. */
   cuts = {};
+  #worker;
 
   /**
    * @param {object} ctx an act's context
@@ -62,9 +63,19 @@ export class Rig extends EventEmitter {
     for (const identity of Object.keys(PROGRAMS)) {
       this.programs[identity] = await this.#addFrontend({ redispatch: true });
     }
-    const env = { LIVEKIT_URL: this.programs[AGENT].url, LIVEKIT_API_KEY: served.key.name,
-      LIVEKIT_API_SECRET: served.key.secret };
-    const worker = startPython(this, "worker", "worker.py", "start", env);
+  }
+
+  /**
+   * Starts the agent's worker, or replaces it.
+   * @param {string} name of its log
+   * @returns {Promise<void>}
+   */
+  async startWorker(name) {
+    this.#worker?.kill("SIGKILL");
+    await this.#worker?.ended;
+    const { key } = this.served;
+    const env = { LIVEKIT_URL: this.programs[AGENT].url, LIVEKIT_API_KEY: key.name, LIVEKIT_API_SECRET: key.secret };
+    const worker = this.#worker = startPython(this, name, "worker.py", "start", env);
     await until("the agent worker has registered", 20,
       () => worker.printed.includes("registered worker") || worker.printed);
   }

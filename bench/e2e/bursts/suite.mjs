@@ -11,6 +11,9 @@ import { Burst } from "./burst.mjs";
 import { Rig } from "./rig.mjs";
 import { generate, UPGRADE_SEED } from "./schedule.mjs";
 
+// The worker runs its jobs in threads, and takes more CPU time after each one. After 40 jobs, its RPCs time out.
+const BURSTS_PER_WORKER = 8;
+
 async function run(ctx, options) {
   const [first, count] = [Number(options.seed), Number(options.bursts)];
   assert([first, count].every((n) => Number.isInteger(n) && n > 0), "--seed and --bursts must be positive integers");
@@ -35,7 +38,10 @@ async function run(ctx, options) {
   ctx.room = "logs";
   await rig.start(ctx, first === UPGRADE_SEED ? path.resolve(options.older) : ctx.binary);
   await rig.healthy();
-  for (let seed = first; seed < first + count; seed++) await play(seed);
+  for (let seed = first; seed < first + count; seed++) {
+    if ((seed - first) % BURSTS_PER_WORKER === 0) await rig.startWorker(`${seed}-worker`);
+    await play(seed);
+  }
   for (const burst of bursts) {
     for (const violation of await burst.checkDepartures()) {
       console.log(`FAIL seed ${burst.schedule.seed}: ${violation}`);
