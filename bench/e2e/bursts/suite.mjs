@@ -11,7 +11,7 @@ import { Burst } from "./burst.mjs";
 import { Rig } from "./rig.mjs";
 import { generate, UPGRADE_SEED } from "./schedule.mjs";
 
-// The worker runs its jobs in threads, and takes more CPU time after each one. After 40 jobs, its RPCs time out.
+// A worker gains threads and answers more slowly with each job. On two cores, its RPCs time out after about 40.
 const BURSTS_PER_WORKER = 8;
 
 async function run(ctx, options) {
