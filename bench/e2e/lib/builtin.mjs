@@ -12,7 +12,7 @@ export function installClient() {
     const participant = participants.get(identity) ?? [...participants.values()].find((p) => p.shortName === identity);
     return participant?.tracks.find((track) => track.source === SOURCES[source]);
   };
-  // They outlast the track's sid, which changes when its publisher rejoins.
+  // A size outlasts the track's sid, which changes when its publisher rejoins.
   const fixedSizes = [];
   const fixedSizeOf = (sid) =>
     fixedSizes.findLast(({ identity, source }) => trackOf(identity, source)?.sid === sid)?.size;
