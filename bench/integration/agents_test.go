@@ -139,7 +139,8 @@ func TestAgentJob(t *testing.T) {
 	})
 }
 
-// LiveKit's workers report success for a job that they were told to terminate. The job has failed nevertheless.
+// A job fails, and the node tells its worker to terminate it. LiveKit's Python worker then reports success, which must
+// not prevent the restart.
 func TestTerminatedJobIsRestarted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 9511, 20*time.Millisecond, "paris", "lyon")

@@ -102,7 +102,7 @@ func evict(b *testing.B, dir string) {
 	}
 }
 
-// typicalSession has lasted for one checkpoint.
+// typicalSession returns a session that has lasted for checkpointInterval, with its samples.
 func typicalSession(random *rand.Rand, end time.Time, identity string, meeting int) archive.Checkpoint {
 	return extend(random, newSession(random, end.Add(-checkpointInterval), identity, meeting), end, steadySample)
 }
@@ -140,7 +140,7 @@ func steadySample(random *rand.Rand) *pb.Sample {
 	return s
 }
 
-// varyingSample comes from a participant who also receives media from another node.
+// varyingSample returns a sample with random bitrates, RTT and CPU usage, and with the fields of a link between nodes.
 func varyingSample(random *rand.Rand) *pb.Sample {
 	s := steadySample(random)
 	s.NodeCpuPercent, s.LinkPeer, s.LinkRttMs = 30, "lyon", 10

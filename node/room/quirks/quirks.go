@@ -98,8 +98,8 @@ const (
 	OffersOnRequest
 	// PageExtensions: the built-in page can request shared audio and the full roster, from its version 1.1.
 	PageExtensions
-	// StopsScreenOnMove: the built-in page stops sharing its screen when it enters another room. It would take an
-	// unpublished screen for a host's decision.
+	// StopsScreenOnMove: the built-in page stops sharing its screen when it enters another room. If the node
+	// unpublished the screen, the page would tell the user that sharing needs a host's permission.
 	StopsScreenOnMove
 )
 
@@ -130,8 +130,9 @@ var table = []struct {
 	{AV1OneLayerWithoutDescriptor, func(c *livekit.ClientInfo, single bool) bool { return single && isFirefox(c) }},
 	{OneOffer, func(c *livekit.ClientInfo, single bool) bool { return single && c.GetOtherSdks() == ViaHTTP }},
 	{QuietAfterRejoin, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS && !isPage(c) }},
-	{SyncStreams | DataReceipts | OffersOnRequest, func(c *livekit.ClientInfo, _ bool) bool { return isPage(c) }},
-	{StopsScreenOnMove, func(c *livekit.ClientInfo, _ bool) bool { return isPage(c) }},
+	{SyncStreams | DataReceipts | OffersOnRequest | StopsScreenOnMove, func(c *livekit.ClientInfo, _ bool) bool {
+		return isPage(c)
+	}},
 	{PageExtensions, func(c *livekit.ClientInfo, _ bool) bool { return isPage(c) && version(c.GetVersion()) > 1 }},
 	{ShortResend, func(c *livekit.ClientInfo, _ bool) bool {
 		// Version 1 does not resend at all. The built-in page reports it too, and resends everything immediately.
