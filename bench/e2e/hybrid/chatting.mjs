@@ -35,7 +35,7 @@ export async function sendFile(page, file, text = "") {
 }
 
 /**
- * Presses Download on a file, and returns what the page then saves.
+ * Presses Download on a file, and returns what the page then saves. Calls for different names may overlap.
  * @param {Page} page
  * @param {string} name
  * @param {number} [seconds]
@@ -44,19 +44,23 @@ export async function sendFile(page, file, text = "") {
 export async function fetchFile(page, name, seconds = 10) {
   await until(`the chat has ${name}`, seconds, () => page.evaluate((wanted) => {
     const row = [...document.querySelectorAll("#chat .file-row")].find((e) => e.textContent.includes(wanted));
-    globalThis.saved = undefined;
+    const saved = (globalThis.downloads ??= new Map());
+    let content;
+    saved.delete(wanted);
     URL.createObjectURL = (blob) => {
-      globalThis.saved = blob;
+      content = blob;
       return "";
     };
-    HTMLAnchorElement.prototype.click = () => {};
+    HTMLAnchorElement.prototype.click = function () { saved.set(this.download, content); };
     row?.querySelector("button").click();
     return Boolean(row);
   }, name));
-  await until(`${name} is saved`, seconds, () =>
-    page.evaluate(() => Boolean(globalThis.saved) || document.getElementById("chat").textContent));
-  return page.evaluate(async () =>
-    ({ size: globalThis.saved.size, start: await globalThis.saved.slice(0, 1000).text() }));
+  await until(`${name} is saved`, seconds, () => page.evaluate((wanted) =>
+    globalThis.downloads.has(wanted) || document.getElementById("chat").textContent, name));
+  return page.evaluate(async (wanted) => {
+    const content = globalThis.downloads.get(wanted);
+    return { size: content.size, start: await content.slice(0, 1000).text() };
+  }, name);
 }
 
 /** @type {(page: Page) => Promise<string>} */

@@ -163,6 +163,8 @@ class User {
       this.#renamedAt = Date.now();
       await this.#desk("rename", strings.fr.renameSelf, this.shownName);
       await until("the dialog closes", 5, () => page.evaluate(() => !document.getElementById("new-name")));
+      // No user can reach this button behind the dialog, which returns the focus to the panel.
+      await page.$eval("#people-close", (button) => button.click());
     }
     if (background) await this.#desk("background", "office");
     const faults = renames || background ? await this.#settle() : [];

@@ -125,7 +125,6 @@ export function installDesk(texts) {
       [...document.querySelectorAll("#people-list button")].find(({ textContent }) => textContent === label).click();
       await new Promise((resolve) => setTimeout(resolve, OPEN_MS));
       Object.assign(byId("new-name"), { value: name }).form.requestSubmit();
-      byId("people-close").click();
     },
     async refuseScreen() {
       if (isOn("screen")) return;

@@ -12,7 +12,7 @@ export function watchLayout() {
   const nameOf = (e) => e.id || e.className || e.parentElement.id;
   const shown = (selector) => [...document.querySelectorAll(selector)]
     .filter((e) => e.checkVisibility({ visibilityProperty: true }) && e.getBoundingClientRect().height > 2);
-  let places = new Map(), size = "", hadFocus = false;
+  let places = new Map(), size = "", lastFocus = "";
 
   function checkPlaces() {
     // Turning a phone or expanding a slide is the user's own doing.
@@ -54,18 +54,18 @@ export function watchLayout() {
   let settling = "";
   setInterval(() => {
     const meeting = document.getElementById("meeting");
-    if (meeting?.hidden !== false || document.hidden) return void (hadFocus = false);
+    if (meeting?.hidden !== false || document.hidden) return void (lastFocus = "");
     // The tiles follow a change of their space with the next redraw.
     const space = JSON.stringify(document.getElementById("grid").getBoundingClientRect()), settled = space === settling;
     settling = space;
     if (!settled) return;
     checkPlaces();
     if (!meeting.matches(".expanded")) checkOverlap();
-    const hasFocus = document.activeElement !== document.body;
-    if (hadFocus && !hasFocus) faults.add("focus: nothing has the focus");
-    hadFocus = hasFocus;
+    const { activeElement: focused, body } = document;
+    if (lastFocus && focused === body) faults.add(`focus: nothing has the focus after ${lastFocus}`);
+    lastFocus = focused === body ? "" : nameOf(focused) || focused.localName;
   }, CHECK_INTERVAL_MS);
-  addEventListener("pointerdown", () => { hadFocus = false; }); // a click beside the controls gives it up
+  addEventListener("pointerdown", () => { lastFocus = ""; }); // a click beside the controls gives it up
 
   window.layoutFaults = () => {
     const found = [...faults];
