@@ -92,12 +92,7 @@ func (b *builder) build() (*Node, error) {
 	b.meetings = meet.New(b.deps, meet.Options{
 		Regions: pageRegions(b.mesh), AutoCreates: b.rooms.AutoCreates, Fits: b.rooms.Fits,
 		Transcriber: b.transcriber, Files: b.files, Audit: auditLog.Called,
-		Recordings: recorder.List, History: b.history,
-		CatchUp: func(ctx context.Context) bool {
-			index, ok := b.mesh.LeaderIndex(ctx)
-			b.mesh.Placement().CatchUp(ctx, index)
-			return ok && b.mesh.Raft().Applied() >= index
-		},
+		Recordings: recorder.List, History: b.history, CatchUp: b.mesh.CatchUp,
 	})
 	b.keep(b.meetings)
 	phone.UseMeetings(b.meetings.Phones())

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"maille/bench/load/client"
+	"maille/bench/sim"
 	"maille/node/auth"
 	"maille/proto/livekit"
 )
@@ -78,6 +79,28 @@ func TestForwardParticipant(t *testing.T) {
 		sees(livekit.TrackSource_CAMERA, 50)
 		again.Close()
 		cleo.Wait("ann to leave", func() bool { return cleo.Participants()["ann"] == nil })
+	})
+}
+
+// The node that receives the calls is far from the leader, so it learns of the new room after the response.
+func TestForwardedParticipantIsListedAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 95, 2*time.Millisecond, "paris", "lyon", "brest")
+		leader, followers := c.Leader()
+		home, entry := followers[0], followers[1]
+		c.Join(home, "standup", "ann")
+		c.Net.Path(leader, entry, sim.Path{Delay: 50 * time.Millisecond})
+		time.Sleep(10 * time.Second) // just after an election, a node would ask its peers for an unknown room
+
+		api := c.backend(entry, &auth.Grants{RoomAdmin: true, Room: "standup", DestinationRoom: "overflow"})
+		forward := &livekit.ForwardParticipantRequest{Room: "standup", Identity: "ann", DestinationRoom: "overflow"}
+		api.do("RoomService/ForwardParticipant", forward, new(livekit.ForwardParticipantResponse))
+		list := new(livekit.ListParticipantsResponse)
+		c.backend(entry, &auth.Grants{RoomAdmin: true, Room: "overflow"}).
+			do("RoomService/ListParticipants", &livekit.ListParticipantsRequest{Room: "overflow"}, list)
+		if len(list.Participants) != 1 || list.Participants[0].Identity != "ann" {
+			t.Errorf("the second room has %v, want ann", list.Participants)
+		}
 	})
 }
 

@@ -51,6 +51,13 @@ func (m *Mesh) LeaderIndex(ctx context.Context) (uint64, bool) {
 	return res.GetApplied(), err == nil
 }
 
+// CatchUp waits briefly until this node has applied the leader's log, and reports whether it has.
+func (m *Mesh) CatchUp(ctx context.Context) bool {
+	index, ok := m.LeaderIndex(ctx)
+	m.placement.CatchUp(ctx, index)
+	return ok && m.raft.Applied() >= index
+}
+
 // applied passes a command to the rooms. It skips the commands that a restarted node replays before Start, when no
 // rooms can exist yet.
 func (m *Mesh) applied(cmd *meshpb.Command) {

@@ -41,7 +41,7 @@ func (s *Service) Routes() map[string]api.Method {
 		"RoomService/UpdateRoomMetadata":  api.NewMethod(api.RoomAdmin, r.setMetadata),
 		"RoomService/UpdateSubscriptions": api.NewMethod(api.RoomAdmin, updateSubscriptions.via(d)),
 		"RoomService/PerformRpc":          api.NewMethod(api.RoomAdmin, r.performRPC),
-		"RoomService/ForwardParticipant":  api.NewMethod(api.DestinationRoom, forwardParticipant.via(d)),
+		"RoomService/ForwardParticipant":  api.NewMethod(api.DestinationRoom, r.forwardParticipant),
 	}
 }
 
@@ -152,6 +152,19 @@ func (r routes) revokeAbsent(q *livekit.RoomParticipantIdentity) error {
 		env{r.service}.RevokeTokens(auth.Unseen(q.Room, q.Identity, now), before)
 	}
 	return err
+}
+
+// forwardParticipant responds once this node knows the destination room, which the participant's node may just have
+// created. The backend's next call would otherwise find no such room.
+func (r routes) forwardParticipant(
+	ctx context.Context, q *livekit.ForwardParticipantRequest,
+) (*livekit.ForwardParticipantResponse, error) {
+	out := new(livekit.ForwardParticipantResponse)
+	err := r.callOccupied(ctx, q.Room, forwardParticipant.with(q, out))
+	if err == nil && r.service.mesh.Quorum() {
+		r.service.mesh.CatchUp(ctx) // the call has succeeded even if this node stays behind
+	}
+	return out, err
 }
 
 func (r routes) sendData(ctx context.Context, q *livekit.SendDataRequest) (*livekit.SendDataResponse, error) {
