@@ -16,11 +16,21 @@ export function lipSyncOffset({ flashes, beeps }) {
 }
 
 /**
+ * Leaves out the lowest and the highest value. A median would not do for a node's heap, which steps by a tenth whenever
+ * the links open or close a spare socket with its 2 MB buffer.
+ * @param {number[]} values at least three
+ */
+function trimmedMean(values) {
+  const kept = values.toSorted((a, b) => a - b).slice(1, -1);
+  return Math.round(kept.reduce((sum, value) => sum + value) / kept.length);
+}
+
+/**
  * Compares the last quarter of a series with the second. The first is left out because buffers and pools fill in it.
  * @param {number[]} samples at regular intervals
- * @returns {{early: number, late: number}} the medians
+ * @returns {{early: number, late: number}} the trimmed means
  */
 export function trend(samples) {
   const quarter = Math.ceil(samples.length / 4);
-  return { early: median(samples.slice(quarter, 2 * quarter)), late: median(samples.slice(-quarter)) };
+  return { early: trimmedMean(samples.slice(quarter, 2 * quarter)), late: trimmedMean(samples.slice(-quarter)) };
 }
