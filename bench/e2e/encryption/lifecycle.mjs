@@ -94,6 +94,8 @@ async function remove(ctx) {
   await perceives(eve, ["Ada screen", ...[ada, ben, firefox].map(({ tone }) => tone)]);
   assert(!await eve.view.page.textContent("#messages"), "a newcomer reads earlier messages");
   await ada.ask(5, "screen", false);
+  // Every page now redraws its stage. On two cores, that must not count towards the time of the removal.
+  await converse([ada, firefox, ben]);
   await rig.post("lower", { all: true }); // the first request fetches the host's pass
   const identity = await identityOf(eve), removedAt = Date.now();
   await rig.post("remove", { identity });
