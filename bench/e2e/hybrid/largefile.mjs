@@ -49,6 +49,7 @@ async function start(ctx) {
     settings: () => ({ meetings: { enabled: true, chat_file_mb: 25 } }),
     pathOf: (_, to) => (to === "home" ? SLOW_PATH : { rtt: REGIONS.includes(to) ? 10 : 40 }),
   });
+  for (const site of Object.values(deployment.network.sites)) await site.useLossBasedTCP();
   const meeting = await deployment.createMeeting();
   const enter = (name, region, more) =>
     deployment.enter({ name, browser: "chromium", client: "page", region, link: meeting.guest, ...more });

@@ -102,6 +102,15 @@ export class Site {
     await this.#shell("for family in ipv4 ipv6; do conntrack --delete --proto udp --family $family || true; done | grep udp");
   }
 
+  /**
+   * Makes the site's new TCP connections fill a queue until it drops packets, like Linux's default, CUBIC. A site
+   * inherits the machine's algorithm, and BBR keeps queues short. Reno is the only one that every namespace may select.
+   * @returns {Promise<void>}
+   */
+  useLossBasedTCP() {
+    return this.#shell("echo reno > /proc/sys/net/ipv4/tcp_congestion_control");
+  }
+
   /** Drops what arrives for the media ports of the site's node. */
   closeMediaPorts() {
     return this.#shell(`
