@@ -113,7 +113,7 @@ var topLevel = map[string]string{
 	"placement": "room placement", "proto": "protocol messages", "bench": "system and load tests", "deploy": "deployment",
 	"docs":   "documentation",
 	"go.mod": "", "go.sum": "", "README.md": "", "LICENSE": "", "CONTRIBUTING.md": "", "SECURITY.md": "", "Makefile": "",
-	".gitignore": "", ".gitattributes": "", ".ci": "", ".github": "",
+	".gitignore": "", ".gitattributes": "", ".python-version": "", ".ci": "", ".github": "",
 }
 
 // TopLevel reports entries of the repository root that are not listed in topLevel.
