@@ -3,7 +3,9 @@
 import { Store } from "../../../web/page/state/store.js";
 import { get } from "../client/api.js";
 
-/** @extends {Store<{region: string, costs: import("../client/types.js").Cost[], error: string}>} */
+/** @typedef {{region: string, costs: import("../client/types.js").Cost[], error: string}} State */
+
+/** @extends {Store<State>} */
 export class Explanation extends Store {
   #room;
   #requests = 0;

@@ -41,12 +41,12 @@ const severity = (session) => Object.keys(GRADES).indexOf(gradeOf(session));
 /** @type {(a: Session, b: Session) => number} */
 const worstFirst = (a, b) => severity(b) - severity(a) || number(b.totals?.poor_ms) - number(a.totals?.poor_ms);
 
-/** @type {Map<string, (a: Attendee, b: Attendee) => number>} the first is the default */
-export const ORDERS = new Map([
+/** The first is the default. */
+export const ORDERS = new Map(/** @type {[string, (a: Attendee, b: Attendee) => number][]} */ ([
   ["quality", (a, b) => worstFirst(a.worst, b.worst)],
   ["arrival", () => 0],
   ["name", (a, b) => a.identity.localeCompare(b.identity, undefined, { numeric: true })],
-]);
+]));
 
 /**
  * @template Item

@@ -8,7 +8,9 @@ import { HOME } from "./context.js";
 /** @import { Session } from "../client/api.js" */
 /** @import { MeetingContext } from "./context.js" */
 
-/** @extends {Store<{session?: Session}>} */
+/** @typedef {{session?: Session}} State */
+
+/** @extends {Store<State>} */
 export class Account extends Store {
   constructor() { super({}); }
 

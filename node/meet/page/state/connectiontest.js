@@ -26,7 +26,9 @@ function reportOf({ rtt = NaN, loss = NaN, bitrate = NaN, downlink = NaN, ...fac
   }).filter(([, value]) => value || value === 0).map(([name, value]) => `${name}: ${value}`).join("\n");
 }
 
-/** @extends {Store<{result?: Result}>} */
+/** @typedef {{result?: Result}} State */
+
+/** @extends {Store<State>} */
 export class ConnectionTest extends Store {
   constructor() {
     super({});

@@ -10,7 +10,12 @@ import { excerpt } from "./evidence.js";
  *   {status: "loaded", language?: string} & ReturnType<typeof excerpt>} Excerpt
  */
 
-/** @extends {Store<{open: Map<string, Excerpt>}>} by the key of their entry */
+/**
+ * @typedef {object} State
+ * @property {Map<string, Excerpt>} open by the key of their entry
+ */
+
+/** @extends {Store<State>} */
 export class Excerpts extends Store {
   #load;
 

@@ -17,7 +17,12 @@ import { locate } from "./timeline.js";
 /** In seconds before and after a passage, because its times are estimates. */
 const MARGIN = 0.25;
 
-/** @extends {Store<{playing: string}>} the name of the control that is shown as pressed, or "" */
+/**
+ * @typedef {object} State
+ * @property {string} playing the name of the control that is shown as pressed, or ""
+ */
+
+/** @extends {Store<State>} */
 export class PassagePlayer extends Store {
   feedback = new Feedback();
   #context;

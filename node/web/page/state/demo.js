@@ -16,8 +16,13 @@ const SAMPLE_INTERVAL = 50, SETTLED_TIME = 1000, RETURN_TIMEOUT = 30_000;
 const MIN_NODES = 3;
 
 /**
- * @extends {Store<{inviting: boolean, stopped: string, report: string}>} stopped is a region, until its node is back
+ * @typedef {object} State
+ * @property {boolean} inviting
+ * @property {string} stopped a region, until its node is back
+ * @property {string} report
  */
+
+/** @extends {Store<State>} */
 export class Demo extends Store {
   #call;
   #session;

@@ -6,9 +6,11 @@ import { Store } from "./store.js";
 /** In ms. */
 const CONFIRMATION_TIME = 5000;
 
+/** @typedef {{error: string, confirmation: string, running: string[]}} State */
+
 /**
  * Each dialog needs its own, because a modal dialog silences the live regions behind it.
- * @extends {Store<{error: string, confirmation: string, running: string[]}>}
+ * @extends {Store<State>}
  */
 export class Feedback extends Store {
   #timer = 0;

@@ -5,7 +5,13 @@ import { Store } from "../../../../web/page/state/store.js";
 /** In ms before the end: when the user is warned, because screen readers do not read a timer. */
 const WARNING_TIME = 60_000;
 
-/** @extends {Store<{seconds: number | undefined, warned: boolean}>} seconds is undefined without a timer */
+/**
+ * @typedef {object} State
+ * @property {number | undefined} seconds undefined without a timer
+ * @property {boolean} warned
+ */
+
+/** @extends {Store<State>} */
 export class Countdown extends Store {
   #timer = 0;
   #warn;

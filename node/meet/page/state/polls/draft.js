@@ -9,7 +9,9 @@ import { randomText } from "../random.js";
 export const QUESTION_LIMIT = 300;
 const ANSWER_LIMIT = 100, CHOICE_LIMIT = 9;
 
-/** @extends {Store<Pick<Poll, "id" | "kind" | "question"> & {choices: string}>} with one choice on each line */
+/** @typedef {Pick<Poll, "id" | "kind" | "question"> & {choices: string}} State with one choice on each line */
+
+/** @extends {Store<State>} */
 export class Draft extends Store {
   /** @param {Partial<Poll>} [poll] to change */
   constructor({ id = randomText(), kind = "quick", question = "", choices = [] } = {}) {

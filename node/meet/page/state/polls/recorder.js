@@ -13,7 +13,12 @@ import { randomText } from "../random.js";
 export const isRecordable = ({ kind, state }, voter) =>
   kind === "roll_call" && state === "open" && Boolean(voter.in_room) && !voter.voted;
 
-/** @extends {Store<{choices: ReadonlyMap<number, number>}>} by the ballot's number */
+/**
+ * @typedef {object} State
+ * @property {ReadonlyMap<number, number>} choices by the ballot's number
+ */
+
+/** @extends {Store<State>} */
 export class Recorder extends Store {
   /** Makes a repeated request the same ballots. */
   #nonce = randomText();

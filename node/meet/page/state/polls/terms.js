@@ -9,7 +9,13 @@ import { Store } from "../../../../web/page/state/store.js";
  * @property {boolean} webinar
  */
 
-/** @extends {Store<{audience: string, majority: string}>} majority is "" for that of the meeting's rules */
+/**
+ * @typedef {object} State
+ * @property {string} audience
+ * @property {string} majority "" for that of the meeting's rules
+ */
+
+/** @extends {Store<State>} */
 export class Terms extends Store {
   /**
    * A poll that is opened in a group stays there, unless the chair says otherwise.

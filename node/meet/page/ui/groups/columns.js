@@ -18,7 +18,12 @@ import { box, button, hint } from "../../../../web/page/ui/widgets.js";
  * @property {(ids: string[]) => unknown} receive
  */
 
-/** @extends {Store<{ids: string[]}>} of the people whom the host is about to move */
+/**
+ * @typedef {object} SelectionState
+ * @property {string[]} ids of the people whom the host is about to move
+ */
+
+/** @extends {Store<SelectionState>} */
 export class Selection extends Store {
   constructor() {
     super({ ids: [] });
