@@ -279,4 +279,4 @@ release-test: ## build the release of HEAD twice, verify its signature, inspect 
 	@PLATFORMS='$(PLATFORMS)' deploy/release-test.sh
 
 vulnerabilities: ## report known vulnerabilities in the code that maille calls (requires access to the Go vulnerability database)
-	go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 $(ARGS) ./cmd/maille
+	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 $(ARGS) ./cmd/maille

@@ -1,5 +1,5 @@
 # From the root of the repository:  docker build -t maille -f deploy/Dockerfile .
-FROM golang:1.26-bookworm AS build
+FROM golang:1.27-bookworm AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

@@ -23,7 +23,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 350
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --shm-size 10g --tmpfs /tmp:exec # the tests create network namespaces and overlay mounts
     steps:
       - uses: actions/checkout@v5
@@ -32,7 +32,10 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -102,7 +102,7 @@ func runAttackOn(t *testing.T, nodes []string, attack func(s *fixture)) {
 		s.bob = s.c.Join(nodes[min(2, last)], victims, "bob")
 		s.meet(s.ann, s.bob)
 		s.meet(s.bob, s.ann)
-		time.Sleep(2 * time.Second)
+		time.Sleep(4 * time.Second) // a new subscription starts with the first word, and then catches up
 		before := heap()
 		for _, f := range s.flows {
 			f.mark()

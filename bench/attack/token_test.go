@@ -3,6 +3,7 @@ package attack
 import (
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -39,9 +40,7 @@ func (s *fixture) upgradeStatus(query, token string) int {
 // sign returns a signed token with arbitrary header fields and claims.
 func sign(method jwt.SigningMethod, header map[string]any, claims jwt.MapClaims, secret any) string {
 	t := jwt.NewWithClaims(method, claims)
-	for k, v := range header {
-		t.Header[k] = v
-	}
+	maps.Copy(t.Header, header)
 	out, err := t.SignedString(secret)
 	if err != nil {
 		panic(err)

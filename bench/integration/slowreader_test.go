@@ -128,6 +128,7 @@ func TestFileToASlowReader(t *testing.T) {
 		audio := cleo.PublishAudio(20)
 		cleo.OpenData()
 		slow.WaitPackets(audio.Info.Sid, 10)
+		time.Sleep(5 * time.Second) // a new subscription starts with the first word, and then catches up
 
 		started := time.Now()
 		ann.sendFile(chunks)

@@ -131,17 +131,20 @@ func TestListsLargerThanAMessage(t *testing.T) {
 			c.JoinAs("paris", claims)
 		}
 		time.Sleep(time.Second)
-		list := func(want int) {
-			t.Helper()
+		listed := func() int {
 			got := new(livekit.ListParticipantsResponse)
-			if lyon.do("RoomService/ListParticipants", &livekit.ListParticipantsRequest{Room: "standup"}, got); len(got.Participants) != want {
-				t.Errorf("%d participants are listed, want %d", len(got.Participants), want)
-			}
+			lyon.do("RoomService/ListParticipants", &livekit.ListParticipantsRequest{Room: "standup"}, got)
+			return len(got.Participants)
 		}
-		list(participants)
+		if n := listed(); n != participants {
+			t.Errorf("%d participants are listed, want %d", n, participants)
+		}
 		c.Join("lyon", "standup", "bob")
-		time.Sleep(time.Second)
-		list(participants + 1) // from the roster of Lyon
+		// Lyon now lists its own roster. The link needs seconds for the deltas of these joins and for the snapshot.
+		c.waitFor(10*time.Second, "Lyon's roster", func() bool {
+			time.Sleep(time.Second)
+			return listed() == participants+1
+		})
 	})
 }
 

@@ -65,8 +65,7 @@ func reason(err error) string {
 	if socket, ok := errors.AsType[*net.OpError](err); ok && socket.Source != nil { // so does the local port
 		return socket.Err.Error()
 	}
-	var to *url.Error
-	if errors.As(err, &to) {
+	if to, ok := errors.AsType[*url.Error](err); ok {
 		return to.Err.Error()
 	}
 	text, _, _ := strings.Cut(err.Error(), "\n")

@@ -3,6 +3,7 @@ package robustness
 import (
 	"bytes"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"path"
@@ -70,9 +71,7 @@ func (b *bucket) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 			b.run.stored.add(path.Join(bucketHost, key), content)
 		}
 	}
-	for name, values := range response.Header() {
-		w.Header()[name] = values
-	}
+	maps.Copy(w.Header(), response.Header())
 	w.WriteHeader(response.Code)
 	_, _ = response.Body.WriteTo(w) // the node retries if this fails
 }

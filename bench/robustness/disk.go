@@ -81,8 +81,8 @@ func closeRoots(v reflect.Value, dir string, visited map[visit]bool) {
 		closeRoots(v.Elem(), dir, visited)
 	case reflect.Struct:
 		if owner := v.Type().PkgPath(); owner == "" || strings.HasPrefix(owner, "maille/node") {
-			for i := range v.NumField() {
-				closeRoots(v.Field(i), dir, visited)
+			for _, field := range v.Fields() {
+				closeRoots(field, dir, visited)
 			}
 		}
 	case reflect.Slice:

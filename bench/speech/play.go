@@ -122,7 +122,7 @@ func (m *meeting) speak(ctx context.Context, o options) error {
 	}
 	seen := observation{Started: float64(time.Now().UnixMilli())}
 	err = pace(ctx, func(i int) (bool, error) {
-		for _, word := range strings.Fields(strings.Join(speaker.newSubtitles(), " ")) {
+		for word := range strings.FieldsSeq(strings.Join(speaker.newSubtitles(), " ")) {
 			seen.Words = append(seen.Words, shownWord{word, float64(time.Now().UnixMilli())})
 		}
 		return i == len(packets)-1, speaker.send(packets[i])

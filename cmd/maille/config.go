@@ -168,9 +168,8 @@ func configCheckCommand() *cobra.Command {
 			}
 			// A failed lookup is not a configuration error: the name may resolve later, or only on the node's own
 			// machine.
-			var cfgErr *config.Error
 			_, lookupErr := node.Advertised(cmd.Context(), cfg, nil)
-			if errors.As(lookupErr, &cfgErr) {
+			if _, ok := errors.AsType[*config.Error](lookupErr); ok {
 				return lookupErr
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "%s is valid: node %s in region %s\n", args[0], cfg.Name, cfg.Region)

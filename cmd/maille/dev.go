@@ -225,8 +225,7 @@ Stop with Ctrl-C.
 }
 
 func explainDevPort(err error) error {
-	var used *mesh.PortInUseError
-	if errors.As(err, &used) {
+	if used, ok := errors.AsType[*mesh.PortInUseError](err); ok {
 		return fmt.Errorf("%w: is another `maille dev` running? Stop it, or find the process that uses the port with:  ss -lpn 'sport = :%s'", err, used.Port())
 	}
 	return err

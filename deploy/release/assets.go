@@ -38,7 +38,7 @@ var assets = []asset{
 		},
 	},
 	{
-		pkg: "github.com/nyaruka/phonenumbers",
+		pkg: "github.com/nyaruka/phonenumbers/v2",
 		component: component{
 			kind: "data", name: "libphonenumber metadata", licences: []string{"Apache-2.0"}, source: "https://github.com/google/libphonenumber",
 		},

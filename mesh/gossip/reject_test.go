@@ -119,8 +119,7 @@ func TestStartReportsPortInUse(t *testing.T) {
 	defer g.Close()
 	cfg.BindAddr = g.Addr()
 	_, err = Start(cfg)
-	var taken *mesh.PortInUseError
-	if !errors.As(err, &taken) {
+	if _, ok := errors.AsType[*mesh.PortInUseError](err); !ok {
 		t.Errorf("second on %s: %v", g.Addr(), err)
 	}
 }

@@ -119,8 +119,7 @@ func TestQuotas(t *testing.T) {
 		if status.Code(err) != codes.ResourceExhausted || !strings.Contains(err.Error(), "quota for agent dispatches") {
 			t.Errorf("one dispatch too many: %v", err)
 		}
-		time.Sleep(warnInterval / 2)
-		synctest.Wait()
+		synctest.Sleep(warnInterval / 2)
 		if p.offers.Load() != 1 || strings.Count(log.String(), "quota for agent jobs") != 1 {
 			t.Errorf("one job too many: %d offers, log:\n%s", p.offers.Load(), log)
 		}

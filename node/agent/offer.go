@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"maps"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -139,9 +140,7 @@ func (w *worker) token(room string, a *livekit.AvailabilityResponse, job *auth.J
 		return "", status.Error(codes.InvalidArgument, "the metadata or attributes in the worker's response are too large")
 	}
 	attributes := map[string]string{nameAttribute: w.info.AgentName}
-	for k, v := range a.ParticipantAttributes {
-		attributes[k] = v
-	}
+	maps.Copy(attributes, a.ParticipantAttributes)
 	// Clients read the agent grant as ParticipantPermission.agent. Without a job claim, it would also let the token
 	// register a worker.
 	grants := &auth.Grants{RoomJoin: true, Room: room, Agent: job != nil}

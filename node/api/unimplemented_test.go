@@ -55,7 +55,7 @@ func TestEveryFieldIsClassified(t *testing.T) {
 	implemented := make(map[string]bool)
 	for line := range strings.Lines(string(text)) {
 		if owner, names, ok := strings.Cut(line, ":"); ok && !strings.HasPrefix(line, "#") {
-			for _, name := range strings.Fields(names) {
+			for name := range strings.FieldsSeq(names) {
 				implemented[owner+"."+name] = true
 			}
 		}

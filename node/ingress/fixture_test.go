@@ -82,8 +82,7 @@ func (f *fixture) wantEvents(want ...string) {
 
 // settle lets the nodes finish their work, after which the test can read what they wrote.
 func settle() {
-	time.Sleep(100 * time.Millisecond)
-	synctest.Wait()
+	synctest.Sleep(100 * time.Millisecond)
 }
 
 type testNode struct {

@@ -172,8 +172,7 @@ func (p *proxied) respond(c signal.Conn) error {
 
 func closedFrame(err error) *meshpb.Frame {
 	out := &meshpb.Closed{Code: signal.CloseInterrupted}
-	var closed *signal.Closed
-	if errors.As(err, &closed) {
+	if closed, ok := errors.AsType[*signal.Closed](err); ok {
 		out.Code, out.Reason = uint32(closed.Code), closed.Reason
 	}
 	return &meshpb.Frame{Body: &meshpb.Frame_Closed{Closed: out}}

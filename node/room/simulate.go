@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"maille/node/auth"
 	"maille/node/room/roster"
 	"maille/node/signal"
@@ -66,7 +64,7 @@ func (sim *simulation) start(s *livekit.SimulateScenario) {
 	case *livekit.SimulateScenario_SwitchCandidateProtocol:
 		r.switchProtocol(p.identity, v.SwitchCandidateProtocol)
 		// Notify all nodes, because the client may rejoin on any of them.
-		r.exchange.TellAll(&roompb.Order{Identity: p.identity, Protocol: proto.Int32(int32(v.SwitchCandidateProtocol))})
+		r.exchange.TellAll(&roompb.Order{Identity: p.identity, Protocol: new(int32(v.SwitchCandidateProtocol))})
 	case *livekit.SimulateScenario_SubscriberBandwidth:
 		p.sub.Limit(uint64(max(v.SubscriberBandwidth, 0)) / 8)
 	case *livekit.SimulateScenario_Migration:

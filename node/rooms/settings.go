@@ -128,7 +128,7 @@ func Settings(defaults config.Room, c *livekit.RoomConfiguration) *meshpb.RoomSe
 	c = withPreset(defaults.Presets[c.GetName()], c)
 	s := &meshpb.RoomSettings{
 		EmptyTimeoutS: defaults.EmptyTimeoutS, DepartureTimeoutS: defaults.DepartureTimeoutS,
-		Loudest: proto.Uint32(defaults.Loudest), MaxParticipants: defaults.MaxParticipants,
+		Loudest: new(defaults.Loudest), MaxParticipants: defaults.MaxParticipants,
 		MinPlayoutDelayMs: defaults.MinPlayoutDelayMS, MaxPlayoutDelayMs: defaults.MaxPlayoutDelayMS,
 		EnabledCodecs: rtc.EnabledCodecs(defaults.EnabledCodecs),
 	}

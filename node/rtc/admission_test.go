@@ -52,8 +52,7 @@ func TestJoinStormIsAdmittedInOrder(t *testing.T) {
 			}()
 			synctest.Wait()
 		}
-		time.Sleep(time.Minute)
-		synctest.Wait()
+		synctest.Sleep(time.Minute)
 		for i := range waited {
 			want, wantErr := time.Duration(i/handshakeLimit)*handshakeHoldTimeout, error(nil)
 			if want > handshakeWaitTimeout {

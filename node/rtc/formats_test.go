@@ -92,7 +92,7 @@ func TestAnswerCodecOrder(t *testing.T) {
 		{"audio/opus", "audio/red", "audio/opus"},
 	} {
 		var offered []sdp.Codec
-		for _, mime := range strings.Fields(tt.offered) {
+		for mime := range strings.FieldsSeq(tt.offered) {
 			offered = append(offered, formatOf(mime).offered()...)
 		}
 		var got []string

@@ -115,7 +115,8 @@ func (w *testEnv) browser(change ...func(*webrtc.SettingEngine, *webrtc.MediaEng
 	for _, f := range change {
 		f(&s, m)
 	}
-	generator, err := nack.NewGeneratorInterceptor()
+	// pion's generator does not see RTX packets. Without a limit, it would report every past loss again, as one burst.
+	generator, err := nack.NewGeneratorInterceptor(nack.GeneratorMaxNacksPerPacket(5))
 	w.check(err)
 	r.Add(generator)
 	w.check(webrtc.ConfigureRTCPReports(r))

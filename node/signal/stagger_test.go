@@ -3,7 +3,6 @@ package signal
 import (
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"maille/proto/livekit"
 )
@@ -23,8 +22,7 @@ func TestStaggeredWriteWakesOneGroupAtATime(t *testing.T) {
 			if awake != groups*staggerGroup {
 				t.Errorf("%d writers are awake, want %d groups", awake, groups)
 			}
-			time.Sleep(staggerInterval)
-			synctest.Wait()
+			synctest.Sleep(staggerInterval)
 		}
 	})
 }

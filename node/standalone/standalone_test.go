@@ -239,8 +239,7 @@ func TestRenewal(t *testing.T) {
 		if !id.Expires().Equal(first) {
 			t.Error("renewed too early")
 		}
-		time.Sleep(2 * renewInterval)
-		synctest.Wait()
+		synctest.Sleep(2 * renewInterval)
 		operator, err := identity.LoadOperator(c.CertsDir)
 		must(t, err)
 		if !id.Expires().After(first) || !operator.Expires().After(first) {

@@ -53,8 +53,7 @@ func (s *Store) removeExpired(t *index, nowMs int64) {
 		return
 	}
 	earliestMs := int64(math.MaxInt64)
-	tree.Root().Walk(func(_ []byte, v any) bool {
-		e := v.(*indexed)
+	tree.Root().Walk(func(_ []byte, e *indexed) bool {
 		if e.ExpiresMs > nowMs {
 			earliestMs = min(earliestMs, e.ExpiresMs)
 			return false

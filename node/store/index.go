@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	iradix "github.com/hashicorp/go-immutable-radix"
+	iradix "github.com/hashicorp/go-immutable-radix/v2"
 
 	meshpb "maille/proto/mesh"
 	"maille/relay/fault"
@@ -17,8 +17,8 @@ type index struct {
 	labelsOf   func(value []byte) []string // nil if the table has no labels
 	unit       *fault.Unit                 // runs labelsOf and the watchers
 	watchers   []func(id string)
-	byKey      *iradix.Tree // values are *indexed
-	byLabel    *iradix.Tree // values are *indexed; keys come from labelKey
+	byKey      *iradix.Tree[*indexed]
+	byLabel    *iradix.Tree[*indexed] // keys come from labelKey
 	bytes      int
 	earliestMs int64 // no entry expires before this time
 }
@@ -34,8 +34,7 @@ func labelKey(label, key string) []byte { return []byte(label + "\xff" + key) }
 func entrySize(e *meshpb.Entry) int { return len(e.GetKey()) + len(e.GetValue()) }
 
 func (t *index) get(key string) *indexed {
-	v, _ := t.byKey.Get([]byte(key))
-	e, _ := v.(*indexed)
+	e, _ := t.byKey.Get([]byte(key))
 	return e
 }
 
@@ -83,11 +82,11 @@ func (t *index) exceeds(e *meshpb.Entry, times int) bool {
 }
 
 // collect returns a tree's unexpired entries whose keys start with prefix, in key order.
-func (t *index) collect(tree *iradix.Tree, prefix []byte) (out []*meshpb.Entry) {
+func (t *index) collect(tree *iradix.Tree[*indexed], prefix []byte) (out []*meshpb.Entry) {
 	now := t.now().UnixMilli()
-	tree.Root().WalkPrefix(prefix, func(_ []byte, v any) bool {
-		if e := v.(*indexed).Entry; e.ExpiresMs > now {
-			out = append(out, e)
+	tree.Root().WalkPrefix(prefix, func(_ []byte, e *indexed) bool {
+		if e.ExpiresMs > now {
+			out = append(out, e.Entry)
 		}
 		return false
 	})
@@ -100,8 +99,8 @@ func (s *Store) addTable(kind Kind, labelsOf func([]byte) []string) *index {
 		kind.MaxEntries, kind.MaxBytes = kind.MaxEntries*scale, int(min(int64(kind.MaxBytes)*int64(scale), Capacity))
 	}
 	t := &index{
-		kind: kind, now: s.cfg.Cluster.AgreedNow, labelsOf: labelsOf, byKey: iradix.New(),
-		byLabel: iradix.New(),
+		kind: kind, now: s.cfg.Cluster.AgreedNow, labelsOf: labelsOf, byKey: iradix.New[*indexed](),
+		byLabel: iradix.New[*indexed](),
 	}
 	t.unit = s.cfg.Faults.Unit(fault.Service, nil, "table", kind.Prefix)
 	s.mu.Lock()

@@ -4,15 +4,15 @@ import (
 	"testing"
 	"time"
 
-	iradix "github.com/hashicorp/go-immutable-radix"
+	iradix "github.com/hashicorp/go-immutable-radix/v2"
 
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"
 )
 
 func TestOperatorReserve(t *testing.T) {
-	rules := &index{now: time.Now, byKey: iradix.New(), bytes: state.MaxEntriesSize - operatorReserve - 20}
-	keys := &index{now: time.Now, byKey: iradix.New(), kind: Kind{Operator: true}}
+	rules := &index{now: time.Now, byKey: iradix.New[*indexed](), bytes: state.MaxEntriesSize - operatorReserve - 20}
+	keys := &index{now: time.Now, byKey: iradix.New[*indexed](), kind: Kind{Operator: true}}
 	s := &Store{tables: []*index{rules, keys}}
 	entry := func(key string, size int) *meshpb.Entry {
 		return &meshpb.Entry{Key: key, Value: make([]byte, size), ExpiresMs: 1 << 62}

@@ -40,8 +40,7 @@ func TestTLSHandshakesAreLimited(t *testing.T) {
 			defer stalled.Close()
 			must(stalled.Write([]byte{22, 3, 1}))(t) // the start of a ClientHello
 		}
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		if len(slots) != 0 {
 			t.Fatalf("stalled clients hold %d slots", len(slots))
 		}

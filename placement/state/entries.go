@@ -6,7 +6,7 @@ import (
 	"iter"
 	"slices"
 
-	iradix "github.com/hashicorp/go-immutable-radix"
+	iradix "github.com/hashicorp/go-immutable-radix/v2"
 	"google.golang.org/protobuf/proto"
 
 	meshpb "maille/proto/mesh"
@@ -26,9 +26,9 @@ const (
 
 // entries is an immutable set of entries. The zero value is empty.
 type entries struct {
-	byKey *iradix.Tree // maps keys to values of type sequenced
+	byKey *iradix.Tree[sequenced]
 	// bySequence holds the same entries in the order in which they were written, for ChangedSince.
-	bySequence  *iradix.Tree
+	bySequence  *iradix.Tree[sequenced]
 	sequence    uint64 // sequence number of the last write
 	lastExpired uint64 // highest sequence number of an entry that was removed because it expired
 	// origin identifies the snapshot or empty set at which the sequence numbers started. Sequence numbers are
@@ -47,11 +47,11 @@ func sequenceKey(sequence uint64) []byte { return binary.BigEndian.AppendUint64(
 
 // newEntries is several times faster than repeated calls of with. The keys must be distinct.
 func newEntries(list []*meshpb.Entry) entries {
-	es, byKey, bySequence := entries{origin: new(byte)}, iradix.New().Txn(), iradix.New().Txn()
+	es, byKey, bySequence := entries{origin: new(byte)}, iradix.New[sequenced]().Txn(), iradix.New[sequenced]().Txn()
 	for _, e := range list {
 		es.sequence++
 		es.bytes += proto.Size(e)
-		var value any = sequenced{e, es.sequence} // one allocation for both trees
+		value := sequenced{e, es.sequence}
 		byKey.Insert([]byte(e.Key), value)
 		bySequence.Insert(sequenceKey(es.sequence), value)
 	}
@@ -61,8 +61,7 @@ func newEntries(list []*meshpb.Entry) entries {
 
 func (es entries) get(key string) (e sequenced) {
 	if es.byKey != nil {
-		v, _ := es.byKey.Get([]byte(key))
-		e, _ = v.(sequenced)
+		e, _ = es.byKey.Get([]byte(key))
 	}
 	return e
 }
@@ -91,14 +90,14 @@ func (es entries) without(key string) entries {
 }
 
 // walk yields the entries of a tree in key order, starting at the key from.
-func walk(tree *iradix.Tree, from []byte) iter.Seq[*meshpb.Entry] {
+func walk(tree *iradix.Tree[sequenced], from []byte) iter.Seq[*meshpb.Entry] {
 	return func(yield func(*meshpb.Entry) bool) {
 		if tree == nil {
 			return
 		}
 		it := tree.Root().Iterator()
 		it.SeekLowerBound(from)
-		for _, v, ok := it.Next(); ok && yield(v.(sequenced).Entry); _, v, ok = it.Next() {
+		for _, v, ok := it.Next(); ok && yield(v.Entry); _, v, ok = it.Next() {
 		}
 	}
 }
@@ -127,7 +126,7 @@ func (s *State) Entries() iter.Seq[*meshpb.Entry] { return walk(s.entries.byKey,
 func (s *State) EntriesUnder(prefix string) iter.Seq[*meshpb.Entry] {
 	return func(yield func(*meshpb.Entry) bool) {
 		if s.entries.byKey != nil {
-			s.entries.byKey.Root().WalkPrefix([]byte(prefix), func(_ []byte, v any) bool { return !yield(v.(sequenced).Entry) })
+			s.entries.byKey.Root().WalkPrefix([]byte(prefix), func(_ []byte, v sequenced) bool { return !yield(v.Entry) })
 		}
 	}
 }

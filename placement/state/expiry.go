@@ -3,7 +3,7 @@ package state
 import (
 	"iter"
 
-	iradix "github.com/hashicorp/go-immutable-radix"
+	iradix "github.com/hashicorp/go-immutable-radix/v2"
 
 	meshpb "maille/proto/mesh"
 )
@@ -15,7 +15,7 @@ const horizonMs = 6 * 3600 * 1000
 // dueEntries is an immutable index of the entries that expire before untilMs. It is not replicated, and the zero value
 // covers no time. Indexing all entries would cost a third more memory.
 type dueEntries struct {
-	byExpiry *iradix.Tree // values are of type sequenced
+	byExpiry *iradix.Tree[sequenced]
 	untilMs  int64
 }
 
@@ -44,7 +44,7 @@ func (es *entries) extendHorizon(nowMs int64) {
 	if es.due.covers(nowMs) {
 		return
 	}
-	index, untilMs := iradix.New().Txn(), nowMs+horizonMs
+	index, untilMs := iradix.New[sequenced]().Txn(), nowMs+horizonMs
 	for e := range walk(es.byKey, nil) {
 		if e.ExpiresMs < untilMs {
 			index.Insert(expiryKey(e), sequenced{Entry: e})
@@ -64,8 +64,8 @@ func (s *State) Expired(nowMs int64) iter.Seq[*meshpb.Entry] {
 		if candidates == nil {
 			return
 		}
-		candidates.Root().Walk(func(_ []byte, v any) (stop bool) {
-			e := v.(sequenced).Entry
+		candidates.Root().Walk(func(_ []byte, v sequenced) (stop bool) {
+			e := v.Entry
 			if e.ExpiresMs > nowMs {
 				return sorted
 			}

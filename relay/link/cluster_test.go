@@ -344,8 +344,7 @@ func fill(seq uint16, size int) *relay.Packet {
 // settle sleeps for d and then waits until all other goroutines are blocked. It must be called from the test's own
 // goroutine.
 func settle(d time.Duration) {
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 }
 
 // offer sends 24 Mbit/s of video from one node to another until stop is closed, and adds the received bytes to got. The

@@ -30,8 +30,7 @@ var (
 // Orderly reports whether an error passed to Handler.Down means that the session was ended deliberately: a node shut
 // down, called Forget for its peer, or started a new session.
 func Orderly(err error) bool {
-	var appErr *quic.ApplicationError
-	if errors.As(err, &appErr) {
+	if appErr, ok := errors.AsType[*quic.ApplicationError](err); ok {
 		return appErr.ErrorCode == codeClosed
 	}
 	return errors.Is(err, ErrClosed) || errors.Is(err, ErrForgotten) || errors.Is(err, ErrReplaced)

@@ -49,8 +49,7 @@ func TestUDPLosesWhatTCPDelays(t *testing.T) {
 				d.carry(t.Context(), nil, func([]byte) { arrived, slowest = arrived+1, max(slowest, time.Since(sent)) })
 				time.Sleep(20 * time.Millisecond)
 			}
-			time.Sleep(time.Minute)
-			synctest.Wait()
+			synctest.Sleep(time.Minute)
 			if math.Abs(arrived/packets-wantShare) > .03 || (slowest == rtt/2) != (transport == UDP) {
 				t.Errorf("%s: %v packets arrived, within %v", transport, arrived, slowest)
 			}

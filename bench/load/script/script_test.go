@@ -76,7 +76,7 @@ func TestActivitiesHaveTheirMeanIntervals(t *testing.T) {
 
 func TestLayouts(t *testing.T) {
 	var members []Member
-	for _, name := range strings.Split("lkjihgfedcba", "") {
+	for name := range strings.SplitSeq("lkjihgfedcba", "") {
 		members = append(members, Member{Identity: name, Camera: On})
 	}
 	members[8].Camera = Muted  // d

@@ -248,8 +248,7 @@ func TestPanicFailsOneStream(t *testing.T) {
 			cfg.Streams, cfg.Faults = []string{tc.url, "rtmp://10.0.0.1:80/live/sibling"}, fault.NewMonitor(discard)
 			cfg.Unit = cfg.Faults.Unit(fault.Recording, nil)
 			got := play(cfg, 4*time.Second).Streams
-			time.Sleep(time.Second)
-			synctest.Wait()
+			synctest.Sleep(time.Second)
 			if got[0].Status != livekit.StreamInfo_FAILED || got[0].Error != fault.ErrPanic.Error() || cfg.Faults.Counts()["stream"] != 1 {
 				t.Errorf("%v: %v, %v", tc, got[0], cfg.Faults.Counts())
 			}

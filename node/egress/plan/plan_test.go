@@ -26,7 +26,7 @@ func output(f *livekit.EncodedFileOutput) []*livekit.EncodedFileOutput {
 	return []*livekit.EncodedFileOutput{f}
 }
 
-func unified(source interface{}) *livekit.EgressInfo {
+func unified(source any) *livekit.EgressInfo {
 	r := &livekit.StartEgressRequest{Outputs: []*livekit.Output{{Config: &livekit.Output_File{File: new(livekit.FileOutput)}}}}
 	switch s := source.(type) {
 	case *livekit.StartEgressRequest_Template:

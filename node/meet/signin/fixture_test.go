@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"io"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/http/cookiejar"
 	"net/http/httptest"
@@ -85,9 +86,7 @@ func (p *fakeProvider) RoundTrip(r *http.Request) (*http.Response, error) {
 		c := jwt.MapClaims{
 			"iss": issuer, "aud": "maille", "sub": "1", "nonce": r.FormValue("code"), "iat": time.Now().Unix(), "exp": time.Now().Add(time.Hour).Unix(),
 		}
-		for name, value := range p.token {
-			c[name] = value
-		}
+		maps.Copy(c, p.token)
 		p.redeemed = append(p.redeemed, r.PostForm)
 		body = claims{"access_token": cmp.Or(p.access, "access"), "token_type": "Bearer", "id_token": p.sign(c, p.key)}
 		if _, basic, _ := r.BasicAuth(); r.FormValue("client_secret") != p.secret && (p.postOnly || basic != p.secret) {

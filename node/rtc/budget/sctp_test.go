@@ -230,8 +230,7 @@ func checkEntriesBounded(t *testing.T, interleaved bool, piece func(w *guardedPa
 					w.tsn = before // retransmit, as a client would
 				}
 			}
-			time.Sleep(time.Second / 300)
-			synctest.Wait()
+			synctest.Sleep(time.Second / 300)
 			peak = max(peak, w.entries())
 		}
 		if limit := maxEntries + window/fullChunk; peak > limit {

@@ -120,8 +120,7 @@ func (a *audience) play(interval time.Duration) (longest time.Duration, writes i
 		a.push()
 		time.Sleep(interval)
 	}
-	time.Sleep(time.Duration(tick))
-	synctest.Wait()
+	synctest.Sleep(time.Duration(tick))
 	return v.longest, len(v.writes)
 }
 
@@ -157,8 +156,7 @@ func TestMovingShardsKeepsPacketsInOrder(t *testing.T) {
 				time.Sleep(time.Millisecond)
 			}
 		}
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		for _, v := range a.viewers {
 			shards[v.client.Queue()] = true
 			for i := range a.next {
@@ -184,8 +182,7 @@ func TestNewLoopWaitsForARunningShard(t *testing.T) {
 		a.server.activate(8)
 		var ran atomic.Bool
 		v.client.NewJob(1, func(int64) int64 { ran.Store(true); return Never }).RunAt(relay.Now())
-		time.Sleep(work)
-		synctest.Wait()
+		synctest.Sleep(work)
 		if !ran.Load() {
 			t.Error("the new loop did not take over when the previous one had finished")
 		}

@@ -1,5 +1,7 @@
 package metrics
 
+import "maps"
+
 // Key identifies one set of totals.
 type Key struct {
 	// Where is the point at which the packets were counted, one of the constants below.
@@ -95,9 +97,7 @@ func (l *Ledger) Totals() map[Key]Counts {
 	for key, t := range l.totals {
 		c := *t
 		c.Drops = make(map[string]uint64, len(t.Drops))
-		for why, n := range t.Drops {
-			c.Drops[why] = n
-		}
+		maps.Copy(c.Drops, t.Drops)
 		out[key] = c
 	}
 	return out

@@ -130,7 +130,7 @@ func TestCuesAreShort(t *testing.T) {
 
 func TestOnlySharedMicrophonesHaveLabels(t *testing.T) {
 	var segments []Segment
-	for _, turn := range strings.Fields("hall:a/1 ann:b/1 hall:a/2 hall: hall:a/1 ann:c/1 hall:d/1") {
+	for turn := range strings.FieldsSeq("hall:a/1 ann:b/1 hall:a/2 hall: hall:a/1 ann:c/1 hall:d/1") {
 		identity, voice, _ := strings.Cut(turn, ":")
 		segments = append(segments, Segment{Identity: identity, Voice: voice})
 	}

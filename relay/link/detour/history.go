@@ -1,6 +1,10 @@
 package detour
 
-import "maille/relay"
+import (
+	"slices"
+
+	"maille/relay"
+)
 
 // historySize is how many pings are remembered for each route: lossWindow at fastInterval, and those in flight.
 const historySize = 88
@@ -71,8 +75,8 @@ func (h *history) lastAnswered() int64 { return h.answeredBy(relay.Never) }
 
 // answeredBy is like lastAnswered, but ignores the replies after the given time.
 func (h *history) answeredBy(at int64) int64 {
-	for i := len(h.pings) - 1; i >= 0; i-- {
-		if p := h.pings[i]; p.answeredAt != 0 && p.answeredAt <= at {
+	for _, p := range slices.Backward(h.pings) {
+		if p.answeredAt != 0 && p.answeredAt <= at {
 			return p.sentAt
 		}
 	}

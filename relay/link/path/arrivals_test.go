@@ -41,7 +41,7 @@ func TestReorderedDatagramIsNotReportedLost(t *testing.T) {
 	var a Arrivals
 	now := int64(time.Hour)
 	base := uint16(0)
-	for q := uint16(0); q < 100; q++ {
+	for q := range uint16(100) {
 		if q%10 != 3 {
 			a.Note(q, now, now)
 		}
