@@ -53,6 +53,7 @@ test("each ballot is blank or has a line that says what became of it", async () 
 });
 
 async function startPolls(t) {
+  sessionStorage.clear(); // each test is a new tab, without the ballots of another
   const world = startCall(t), polls = new Polls(world.client, world.call);
   async function publish(current) {
     Object.assign(world.client.routes, { "/polls": { current }, "/polls?all": { current }, "/polls/v": current });

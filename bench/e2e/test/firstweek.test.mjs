@@ -37,7 +37,8 @@ test("a guest who changes their name keeps one row, and the next user of the bro
 });
 
 function draftFor(title) {
-  Object.assign(globalThis, { location: { origin: "https://meet.example.org" }, navigator: { languages: ["en"] } });
+  globalThis.location = { origin: "https://meet.example.org" };
+  Object.defineProperty(navigator, "languages", { value: ["en"], configurable: true });
   const meeting = {
     title, path: `/m/0123abcdefghij/${"k2".repeat(13)}`, attendance: true,
     dial_in: { number: "+33 1 99 00 12 34", pin: "012345678901" },

@@ -22,8 +22,9 @@ const SEEDS = 40, STEPS = 80, IDENTITIES = ["me", ...crowd(20)];
 /** These act on the browser or on the connection, and not on the state. */
 const OUTSIDE = ["attach", "chat-save", "copy", "devices-chime", "devices-close", "devices-open", "floating", "leave"];
 
+Object.defineProperty(navigator, "languages", { value: ["en"], configurable: true });
 Object.assign(globalThis, {
-  document: { body: { dataset: {} }, getElementById: () => null }, navigator: { languages: ["en"] },
+  document: { body: { dataset: {} }, getElementById: () => null },
   HTMLMediaElement: class {},
 });
 

@@ -15,7 +15,7 @@ import {
 import { Inbox } from "../../../node/web/page/state/inbox.js";
 import { TestCall, info } from "./pagecall.mjs";
 
-Object.assign(globalThis, { navigator: { languages: ["en-GB"] } });
+Object.defineProperty(navigator, "languages", { value: ["en-GB"], configurable: true });
 
 const ADA = { identity: "ada", name: "ada" }, HOST = { attributes: { "maille.role": "host" } };
 
