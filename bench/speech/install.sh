@@ -36,7 +36,8 @@ model=$cache/$name
 		work=$(mktemp -dp "$model")
 		trap 'rm -rf "$work"' EXIT
 		python3 -m venv "$work/venv"
-		"$work/venv/bin/pip" install -q --disable-pip-version-check --no-compile huggingface_hub==2.8.0
+		# httpx2 2.19.0 fails with an OverflowError if HF_HUB_ETAG_TIMEOUT is very large.
+		"$work/venv/bin/pip" install -q --disable-pip-version-check --no-compile huggingface_hub==2.10.0 httpx2==2.18.5
 		"$work/venv/bin/hf" download "$repository" --quiet --local-dir "$work" \
 			--include model.safetensors --include '*config.json' --include vocab.json --include tokenizer.json
 		python3 "$(dirname "${BASH_SOURCE[0]}")/convert.py" "$work" "$work/converted"
