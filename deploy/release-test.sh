@@ -20,7 +20,7 @@ done
 validator=${XDG_CACHE_HOME:-$HOME/.cache}/maille/cyclonedx-11.12.0
 if [ ! -e "$validator/installed" ]; then
 	python3 -m venv --clear "$validator"
-	"$validator/bin/pip" install -q --no-compile --disable-pip-version-check cyclonedx-python-lib==11.12.0 jsonschema==4.25.1
+	"$validator/bin/pip" install -q --no-compile --disable-pip-version-check cyclonedx-python-lib==11.14.0 jsonschema==4.26.0
 	touch "$validator/installed"
 fi
 
