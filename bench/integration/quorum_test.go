@@ -113,13 +113,10 @@ func TestParticipantsMeetWithoutQuorum(t *testing.T) {
 			c.Net.Isolate(node)
 		}
 		waitQuorumLoss()
-		all := make(map[string]*Client)
-		for _, name := range []string{"ann", "bob"} {
-			all[name] = c.Join(map[string]string{"ann": "paris", "bob": "lyon"}[name], "standup", name)
-		}
-		startedAt := time.Now()
+		startedAt := time.Now() // the nodes find each other while the clients are still connecting
+		all := map[string]*Client{"ann": c.Join("paris", "standup", "ann"), "bob": c.Join("lyon", "standup", "bob")}
 		waitAllVisible(all)
-		if d := time.Since(startedAt); d > time.Second {
+		if d := time.Since(startedAt); d > 1500*time.Millisecond {
 			t.Errorf("met after %v", d)
 		}
 		checkAllHear(all, "ann")
