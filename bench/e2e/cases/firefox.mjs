@@ -157,16 +157,17 @@ async function lateAnswer(ctx) {
   await flows(fanny, felix);
   await fanny.do(5, (c) => {
     const client = c.room.engine.client;
-    const apply = client.onAnswer;
+    const emit = client.emit.bind(client);
     const packets = async () => (await c.publication("felix", "camera").track.getReceiverStats())?.packetsReceived ?? 0;
     c.packetsMeanwhile = new Promise((resolve) => {
-      client.onAnswer = async (...answer) => {
-        client.onAnswer = apply;
+      const delay = async (answer) => {
+        client.emit = emit;
         const before = await packets();
         await new Promise((done) => setTimeout(done, 1500));
         resolve((await packets()) - before);
-        apply(...answer);
+        emit("answer", ...answer);
       };
+      client.emit = (event, ...args) => (event === "answer" ? delay(args) : emit(event, ...args));
     });
   });
   await chloe.ask(8, "camera", true);
