@@ -31,7 +31,6 @@ func TestAcknowledgedCallsSurvive(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				const room = "board" // its first choice of standby is lyon
 				c := Start(t, 91, 10*time.Millisecond, "paris", "lyon", "brest")
-				c.waitStoreFormat2() // a node that has switched ignores the entries of one that is about to
 				join := func(identity string) *Client {
 					return c.join("paris", "paris", "", client.Options{Token: c.Token(regionClaims(room, identity, tt.regions)), SDK: livekit.ClientInfo_JS})
 				}

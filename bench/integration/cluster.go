@@ -22,6 +22,7 @@ import (
 	"maille/node"
 	"maille/node/auth"
 	"maille/node/config"
+	"maille/placement/state"
 	adminpb "maille/proto/admin"
 )
 
@@ -68,8 +69,8 @@ type Member struct {
 }
 
 // Start starts a node for each name ("paris", or "paris/2" for a second node in a region), with the given one-way
-// latency between regions. It waits until a leader is elected and all links are up. The nodes and all clients are
-// closed when the test ends.
+// latency between regions. It waits until a leader is elected, all links are up and the store has its current format.
+// The nodes and all clients are closed when the test ends.
 func Start(t testing.TB, seed uint64, delay time.Duration, names ...string) *Cluster {
 	t.Helper()
 	return start(t, seed, delay, func(*node.Options) {}, names...)
@@ -88,6 +89,16 @@ func start(t testing.TB, seed uint64, delay time.Duration, change func(*node.Opt
 
 // StartOn is like Start but uses the given network, which it closes, and applies change to each node's options.
 func StartOn(t testing.TB, network *sim.Network, delay time.Duration, change func(*node.Options), names ...string) *Cluster {
+	t.Helper()
+	c := formCluster(t, network, delay, change, names...)
+	c.awaitStoreFormat()
+	return c
+}
+
+// formCluster is like StartOn, but returns while the cluster still uses store format 1.
+func formCluster(
+	t testing.TB, network *sim.Network, delay time.Duration, change func(*node.Options), names ...string,
+) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, Net: network, Nodes: make(map[string]*Member), change: change}
 	t.TempDir() // called first, so that the directory is removed after Close runs
@@ -167,6 +178,22 @@ func (c *Cluster) ready(n int) {
 			if line, err := wait(ctx, n); err != nil {
 				c.t.Fatalf("node %s not ready: %s: %v", m.Name, line, err)
 			}
+		}
+	}
+}
+
+// awaitStoreFormat waits until a new cluster has left store format 1, which takes one report from every node. An
+// earlier fault would keep it in that format, where a transaction does not exclude those of other nodes.
+func (c *Cluster) awaitStoreFormat() {
+	c.t.Helper()
+	const pollInterval = 250 * time.Millisecond // gathering a node's metrics is too slow for waitFor's interval
+	deadline := time.Now().Add(time.Minute)
+	for name := range c.Nodes {
+		for c.Metrics(name)["maille_store_format"] != state.Format {
+			if time.Now().After(deadline) {
+				c.t.Fatalf("node %s has not switched to store format %d", name, state.Format)
+			}
+			time.Sleep(pollInterval)
 		}
 	}
 }

@@ -15,15 +15,6 @@ import (
 	"maille/proto/livekit"
 )
 
-// waitStoreFormat2 waits until Raft holds the store's entries. A new cluster starts with format 1, and switches once all
-// nodes have reported to the leader.
-func (c *Cluster) waitStoreFormat2() {
-	c.t.Helper()
-	for name := range c.Nodes {
-		c.waitFor(time.Minute, name+" has store format 2", func() bool { return c.Metrics(name)["maille_store_format"] == 2 })
-	}
-}
-
 // joinToBeRemoved joins the room "standup" and returns the token that it used.
 func (c *Cluster) joinToBeRemoved(entry, identity string) (*Client, string) {
 	c.t.Helper()
@@ -54,7 +45,6 @@ func (c *Cluster) checkRejected(when, token string, nodes ...string) {
 func TestRemovalSurvivesRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 331, 20*time.Millisecond, "paris", "lyon", "brest")
-		c.waitStoreFormat2()
 		eve, token := c.joinToBeRemoved("paris", "eve")
 		c.removeVia("lyon", "eve")
 		eve.Ends("PARTICIPANT_REMOVED DISCONNECT")
@@ -77,7 +67,6 @@ func TestRemovalSurvivesRestart(t *testing.T) {
 func TestRemovalWithoutQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 332, 20*time.Millisecond, "paris", "lyon", "brest", "nice", "metz")
-		c.waitStoreFormat2()
 		eve, token := c.joinToBeRemoved("paris", "eve")
 		down := []*Member{c.Nodes["brest"], c.Nodes["nice"], c.Nodes["metz"]}
 		c.waitFor(time.Minute, "all nodes vote", func() bool {
@@ -116,7 +105,6 @@ func TestRemovalWithoutQuorum(t *testing.T) {
 func TestKeysWithoutQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 333, 20*time.Millisecond, "paris", "lyon", "brest")
-		c.waitStoreFormat2()
 		next := c.changeKey("paris", &adminpb.ChangeKeyRequest{Action: "add", Kind: "api"})
 		c.changeKey("paris", &adminpb.ChangeKeyRequest{Action: "withdraw", Kind: "api", Id: apiKey})
 		c.Kill("lyon")

@@ -5,6 +5,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/sim"
+	"maille/node"
 	"maille/node/auth"
 	"maille/proto/livekit"
 )
@@ -12,7 +14,7 @@ import (
 // A new cluster spends its first seconds in store format 1, where nodes cannot lock a PIN.
 func TestPINIsUniqueInANewCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := Start(t, 32, 10*time.Millisecond, "paris", "lyon", "brest", "nice")
+		c := formCluster(t, sim.New(32), 10*time.Millisecond, func(*node.Options) {}, "paris", "lyon", "brest", "nice")
 		codes := make(chan string)
 		for name := range c.Nodes {
 			api, direct := c.backend(name, &auth.Grants{SIPAdmin: true}), &livekit.SIPDispatchRuleDirect{RoomName: name, Pin: "1234"}

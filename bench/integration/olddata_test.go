@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"maille/bench/load/client"
+	"maille/bench/sim"
+	"maille/node"
 	"maille/node/auth"
 	"maille/node/config"
 	"maille/proto/livekit"
@@ -53,7 +55,8 @@ func TestDataOfOlderReleases(t *testing.T) {
 				archive, err := zip.OpenReader(filepath.Join("../../node/store/legacy/testdata", old.release+".zip"))
 				check(t, err)
 				defer archive.Close()
-				c := StartWith(t, 230, 0, func(cfg *config.Config) {
+				c := formCluster(t, sim.New(230), 0, func(o *node.Options) {
+					cfg := &o.Config
 					check(t, os.CopyFS(cfg.DataDir, archive))
 					cfg.RollbackWindowS = uint32(rollbackWindow.Seconds())
 					cfg.Webhook = config.Webhook{URLs: []string{"http://meet.example.org:8000/webhooks"}, APIKey: apiKey}

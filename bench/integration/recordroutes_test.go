@@ -35,7 +35,6 @@ func TestAudioRoutes(t *testing.T) {
 				{"participant_identity": "cleo", "channel": 2},
 				{"participantKind": "SIP", "exclude": true},
 				{"participantIdentity": "bob", "exclude": true}]}}}`), request))
-		time.Sleep(10 * time.Second) // a new cluster switches to store format 2
 		api := c.recorder("paris")
 		api.do("Egress/StartEgress", request, started)
 		time.Sleep(time.Second)

@@ -78,9 +78,6 @@ func TestEmptiedRoomClosesAfterItsNodeFails(t *testing.T) {
 				if tc.onLeader {
 					node = leader
 				}
-				c.waitFor(time.Minute, "store format 2", func() bool {
-					return c.Metrics(node)["maille_store_format"] == 2
-				})
 				c.createRoom(node, &livekit.CreateRoomRequest{Name: "standup"})
 				check(t, c.Join(node, "standup", "ann").Close())
 				left := time.Now()
