@@ -35,6 +35,9 @@ const (
 	heavyMisses    = 18
 	cleanerFactor  = 5
 	minLossSamples = 40
+	// Routes that miss at most chanceMisses count as equally clean, so that one lost ping does not override the order
+	// of preference.
+	chanceMisses = 1
 
 	// Traffic returns to a better route when that has been stable for a hold time, which doubles from minHold up to
 	// maxHold each time that the direct route fails within holdMemory of a return.
@@ -234,8 +237,10 @@ func (s *selector) replacement(now, readUpTo int64, options []option) (Route, bo
 	return Route{}, false
 }
 
-// cleaner returns a route that loses far fewer pings of a size, if the current one loses heavily.
-func (s *selector) cleaner(now int64, options []option, size size) (Route, bool) {
+// cleaner returns a route that loses far fewer pings of a size, if the current one loses heavily. Among several, it
+// takes the one with the fewest misses, because a route that is as lossy as the current one can qualify by chance.
+func (s *selector) cleaner(now int64, options []option, size size) (cleanest Route, ok bool) {
+	fewest := math.MaxInt
 	current := s.history(s.Route, size)
 	// A ping only counts as lost once a later one has been answered. Until then, the peer may just be paused.
 	known := current.answeredBy(now - replyMargin)
@@ -253,11 +258,12 @@ func (s *selector) cleaner(now int64, options []option, size size) (Route, bool)
 		}
 		acceptable := share(missed, answered) / cleanerFactor
 		answered, missed = h.count(to-lossWindow, to)
-		if answered+missed >= minLossSamples && share(missed, answered) <= acceptable {
-			return o.Route, true
+		qualifies := answered+missed >= minLossSamples && share(missed, answered) <= acceptable
+		if misses := max(missed, chanceMisses); qualifies && misses < fewest {
+			cleanest, ok, fewest = o.Route, true, misses
 		}
 	}
-	return Route{}, false
+	return cleanest, ok
 }
 
 // recovered returns a better route that has been stable for the hold time.

@@ -17,11 +17,15 @@ var viaC = Route{Via: "c"}
 // compare runs one loss comparison between the direct route and viaC, and returns the resulting state. replyAt returns
 // when the reply to a ping arrives, or never. As in the Router, a decision follows every ping and every reply.
 func compare(replyAt func(route Route, sentAt int64) int64) State {
+	return compareOptions([]option{{}, {Route: viaC}}, replyAt)
+}
+
+func compareOptions(options []option, replyAt func(route Route, sentAt int64) int64) State {
 	type event struct {
 		at int64
 		do func()
 	}
-	s, options := newSelector(), []option{{}, {Route: viaC}}
+	s := newSelector()
 	var events []event
 	for sentAt := fastInterval; sentAt <= lossWindow; sentAt += fastInterval {
 		for _, o := range options {
@@ -81,6 +85,31 @@ func TestLossMustBeHeavyOverWholeWindow(t *testing.T) {
 		})
 		if got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
+		}
+	}
+}
+
+func TestCleanestRouteReplacesLossyOne(t *testing.T) {
+	otherPort := Route{OtherPort: true}
+	for name, c := range map[string]struct {
+		otherPortMisses, viaCMisses int64
+		want                        Route
+	}{
+		"both are clean":                 {0, 0, otherPort},
+		"one miss is chance":             {1, 0, otherPort},
+		"the preferred one loses more":   {3, 0, viaC},
+		"both lose as much":              {3, 3, otherPort},
+		"only the preferred one is fine": {3, 12, otherPort},
+	} {
+		misses := map[Route]int64{{}: 18, otherPort: c.otherPortMisses, viaC: c.viaCMisses}
+		got := compareOptions([]option{{}, {Route: otherPort}, {Route: viaC}}, func(route Route, sentAt int64) int64 {
+			if ping := sentAt / fastInterval; ping%2 == 0 && ping/2 <= misses[route] {
+				return never
+			}
+			return sentAt + roundTrip
+		})
+		if want := (State{c.want, Lossy}); got != want {
+			t.Errorf("%s: got %+v, want %+v", name, got, want)
 		}
 	}
 }
