@@ -75,6 +75,22 @@ func TestCorrectHistoryPasses(t *testing.T) {
 	}
 }
 
+// A data channel stays on its node until the next one has answered the client's offer.
+func TestMessageToFormerNode(t *testing.T) {
+	late := Event{Kind: Sent, At: 4600, Identity: "ann", Sid: "PA_ann", Room: "main", RoomSid: "RM_1", Node: "n2", Seq: 3}
+	late.ID = "to the former node"
+	transmitted := late
+	transmitted.Kind, transmitted.Node = Transmitted, "n1"
+	for fault, mayBeLost := range map[string]bool{Unreachable: true, Harmless: false} {
+		events := without("to the dead node", Sent, Transmitted)(meeting())
+		events = edit(Fault, func(e *Event) { e.Name = fault })(events)
+		report := Check(with(late, transmitted)(events))
+		if mayBeLost != (len(report.Violations) == 0) {
+			t.Errorf("after a fault that is %s: violations %v", fault, report.Violations)
+		}
+	}
+}
+
 func TestEachInvariantCanFail(t *testing.T) {
 	receive := func(id string) change {
 		return with(Event{Kind: Received, At: 7000, Sid: "PA_bob", Room: "main", ID: id})

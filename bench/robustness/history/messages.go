@@ -166,7 +166,7 @@ func (c *checker) sendExemption(m, receiver Event) string {
 	transmitted, safe, last := false, false, m.At
 	for _, t := range c.events[Transmitted] {
 		if t.ID == m.ID {
-			stayed := ended == Forever && !c.has(Resumed, func(r Event) bool { return r.Sid == m.Sid && r.At >= t.At && r.Node != t.Node }) &&
+			stayed := ended == Forever && c.keptNode(t) &&
 				!c.has(Fault, func(f Event) bool { return f.Node == t.Node && (f.Name == Down || f.Name == Stopping) })
 			transmitted, safe, last = true, safe || stayed || !c.endangered(t), t.At
 		}
@@ -188,6 +188,21 @@ func (c *checker) sendExemption(m, receiver Event) string {
 		return "double fault"
 	}
 	return ""
+}
+
+// keptNode reports whether the sender was on the node to which it transmitted a message, and never left it afterwards.
+func (c *checker) keptNode(t Event) bool {
+	node := c.first(Joined, ofSession(t.Sid)).Node
+	for _, r := range c.events[Resumed] {
+		switch {
+		case r.Sid != t.Sid:
+		case r.At < t.At:
+			node = r.Node
+		case r.Node != t.Node:
+			return false
+		}
+	}
+	return node == t.Node
 }
 
 // missedDeletion reports whether a SendData call went to a node that has been cut off since the predecessor of the

@@ -1,5 +1,5 @@
 // An application on the unmodified livekit-client. It records the events of bench/robustness/history.
-import { rosterEntry } from "./roster.mjs";
+import { mediaNode, rosterEntry } from "./roster.mjs";
 
 const LK = window.LivekitClient;
 const CHAT_INTERVAL_MS = 400;
@@ -109,6 +109,7 @@ class Participant {
         this.#session.node = nodeName(room.engine.latestJoinResponse.serverInfo);
         this.record("resumed");
       }))
+      .on("participantUpdate", (participants) => this.#followHandover(participants))
       .on("restarting", () => {
         since = Date.now();
         this.#endSession();
@@ -122,6 +123,15 @@ class Participant {
         const reason = LK.DisconnectReason[code] ?? "refused";
         if (connected || ["ROOM_DELETED", "PARTICIPANT_REMOVED"].includes(reason)) this.#close(reason);
       });
+  }
+
+  /** An entry node can repeat a resume on another node (node/join/handover.go), without a second ReconnectResponse. */
+  #followHandover(participants) {
+    const self = participants.find(({ sid }) => sid === this.#session?.sid);
+    const node = self && mediaNode(self);
+    if (!node || node === this.#session.node) return;
+    this.#session.node = node;
+    this.record("resumed", { reason: "handover" });
   }
 
   #endSession() {
