@@ -39,7 +39,7 @@ func acceptsHandover(j *signal.Join) bool {
 // resumeLog holds what a second media node needs to continue a resume.
 type resumeLog struct {
 	response *livekit.ReconnectResponse
-	// state is the client's sync_state, with the subscriber's descriptions kept up to date.
+	// state is the client's sync_state, with the subscriber's descriptions and the mutes kept up to date.
 	state    *livekit.SyncState
 	requests []*livekit.SignalRequest // the subscriber's later choices
 
@@ -59,6 +59,8 @@ func (l *resumeLog) request(req *livekit.SignalRequest) bool {
 		if l.state != nil && l.serverOffer != nil {
 			l.state.Offer, l.state.Answer = l.serverOffer, m.Answer
 		}
+	case *livekit.SignalRequest_Mute:
+		return l.mute(m.Mute)
 	case *livekit.SignalRequest_Trickle: // an ICE-lite agent does not need the client's candidates
 	case *livekit.SignalRequest_Subscription, *livekit.SignalRequest_TrackSetting, *livekit.SignalRequest_SubscriptionPermission,
 		*livekit.SignalRequest_UpdateDataSubscription:
@@ -68,6 +70,18 @@ func (l *resumeLog) request(req *livekit.SignalRequest) bool {
 		return false
 	}
 	return true
+}
+
+// mute applies a mute or an unmute to the sync_state, and returns false if that lacks the track. A host's mute
+// overrides the sync_state, whereas repeating an unmute could lift it.
+func (l *resumeLog) mute(req *livekit.MuteTrackRequest) bool {
+	for _, published := range l.state.GetPublishTracks() {
+		if track := published.Track; track != nil && track.Sid == req.GetSid() {
+			track.Muted = req.GetMuted()
+			return true
+		}
+	}
+	return false
 }
 
 // respond records a response. It returns false if the response rules out a handover.

@@ -65,7 +65,7 @@ func TestHandover(t *testing.T) {
 		"after the answer":     {">sync_state{} >offer{id:2} <answer{id:2} >track_setting{}", time.Second, 5, "[sync_state track_setting] [media_sections_requirement]"},
 		"subscriber only":      {">sync_state{} <offer{sdp:'new'} >answer{}", 0, 5, "[sync_state:new] []"},
 		"too late":             {">sync_state{}", handoverTimeout, 5, "no handover"},
-		"unsafe to repeat":     {">sync_state{} >mute{}", 0, 5, "no handover"},
+		"unsafe to repeat":     {">sync_state{} >add_track{}", 0, 5, "no handover"},
 		"after a leave":        {">sync_state{} <leave{}", 0, 5, "no handover"},
 		"messages are missing": {">sync_state{}", 0, 4, "closed"},
 	} {
@@ -103,5 +103,30 @@ func TestHandover(t *testing.T) {
 				t.Errorf("%s: got %s, want %s", name, got, tc.want)
 			}
 		})
+	}
+}
+
+// livekit-client 2.26 resumes with a microphone's first state, which is muted, and then unmutes it.
+func TestHandoverCarriesMutesInSyncState(t *testing.T) {
+	const state = "sync_state{publish_tracks{track{sid:'mic' muted:%t}} publish_tracks{track{sid:'camera' muted:%t}}}"
+	request := func(format string, args ...any) *livekit.SignalRequest {
+		return parse(t, fmt.Sprintf(format, args...), new(livekit.SignalRequest))
+	}
+	log := new(resumeLog)
+	if log.request(request("mute{sid:'mic'}")) {
+		t.Error("a mute before the sync_state allows a handover")
+	}
+	for _, req := range []*livekit.SignalRequest{
+		request(state, true, false), request("mute{sid:'mic'}"), request("mute{sid:'camera' muted:true}"),
+	} {
+		if !log.request(req) {
+			t.Fatalf("%v rules out a handover", req)
+		}
+	}
+	if got, _ := log.replay(); len(got) != 1 || !proto.Equal(got[0], request(state, false, true)) {
+		t.Errorf("the second node receives %v", got)
+	}
+	if log.request(request("mute{sid:'screen' muted:true}")) {
+		t.Error("the mute of an unknown track allows a handover")
 	}
 }
