@@ -77,8 +77,8 @@ func TestCorrectHistoryPasses(t *testing.T) {
 
 // A data channel stays on its node until the next one has answered the client's offer.
 func TestMessageToFormerNode(t *testing.T) {
-	late := Event{Kind: Sent, At: 4600, Identity: "ann", Sid: "PA_ann", Room: "main", RoomSid: "RM_1", Node: "n2", Seq: 3}
-	late.ID = "to the former node"
+	late := Event{Kind: Sent, At: 4600, Identity: "ann", Sid: "PA_ann", Room: "main", RoomSid: "RM_1", Node: "n2"}
+	late.ID, late.Seq = "to the former node", 3
 	transmitted := late
 	transmitted.Kind, transmitted.Node = Transmitted, "n1"
 	for fault, mayBeLost := range map[string]bool{Unreachable: true, Harmless: false} {

@@ -29,7 +29,7 @@ type Kind string
 const (
 	Opened      Kind = "opened"      // the page starts to connect
 	Joined      Kind = "joined"      // a JoinResponse, requested at Since
-	Resumed     Kind = "resumed"     // a ReconnectResponse, with its last_message_seq in Seq, or an entry node's handover
+	Resumed     Kind = "resumed"     // a ReconnectResponse (Seq is its last_message_seq), or an entry node's handover
 	Interrupted Kind = "interrupted" // the page will reconnect, for Reason
 	Aborted     Kind = "aborted"     // the SDK could not create the ICE restart offer of a resume, and will rejoin
 	Ended       Kind = "ended"       // the page gives up its session
