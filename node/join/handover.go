@@ -15,9 +15,10 @@ import (
 	"maille/relay/fault"
 )
 
-// livekit-client ignores a closed socket for the first 2 s of a resume, and for 15 s more if its DTLS handshake is
-// unfinished (RTCEngine.waitForPCReconnected). If the media node fails during that time, the entry node therefore keeps
-// the socket open, and repeats the resume on another node on the client's behalf.
+// livekit-client ignores a closed socket for the first 2 s of a resume (from 2.26.3: until ICE has restarted, up to
+// 3 s), and for 15 s more if its DTLS handshake is unfinished (RTCEngine.waitForPCReconnected). If the media node fails
+// during that time, the entry node therefore keeps the socket open, and repeats the resume on another node on the
+// client's behalf.
 
 const (
 	// handoverTimeout is how long after the start of a resume a handover may complete. The client must know the new

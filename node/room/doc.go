@@ -39,6 +39,6 @@
 // regions, a server API change also goes to the memory of every node, in case the owner and the standby fail together.
 //
 // If the new media node fails during a resume, the entry node repeats the resume on a third node. This works with
-// livekit-client in Chrome. In other browsers, or if the entry node is the one that fails, the SDK retries after 2 s,
-// or after up to 17 s if a handshake was unfinished.
+// livekit-client in Chrome. In other browsers, or if the entry node is the one that fails, the SDK retries within 3 s,
+// or after up to 18 s if a handshake was unfinished.
 package room

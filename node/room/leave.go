@@ -38,8 +38,11 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 	p.forwards.end()
 	p.subscriber.Close()
 	p.publisher.Close()
-	if reason == livekit.DisconnectReason_CLIENT_INITIATED {
+	switch reason {
+	case livekit.DisconnectReason_CLIENT_INITIATED:
 		p.data.Flush()
+	case livekit.DisconnectReason_STATE_MISMATCH: // the client's next session resends nothing
+		p.data.SignallingLost()
 	}
 	p.data.Close()
 	if r.local[p.identity] == p {

@@ -132,7 +132,11 @@ func (c *Client) checkAcknowledged(position delivery.Cursor) {
 
 // Resumed is called after the client has been sent a ReconnectResponse.
 func (c *Client) Resumed() {
-	c.reorder.Resumed(c.hub.node.Now())
+	timing := delivery.ResendAfterPause
+	if c.p.Quirks().Has(quirks.EarlyResend) {
+		timing = delivery.ResendAfterRestart
+	}
+	c.reorder.Resumed(c.hub.node.Now(), timing)
 	c.Greet()
 	if c.flow == leaving {
 		c.flow, c.reader.Paused = flowing, false

@@ -200,30 +200,45 @@ func TestReorder(t *testing.T) {
 	push("between two attempts", 0, 6, 4)
 	r.Interrupted()
 	push("without a socket", 10*time.Second, 7, 4)
-	r.Resumed(now)
+	r.Resumed(now, ResendAfterPause)
 	push("the resend", 2*time.Second, 5, 7)
-	r.Resumed(now)
+	r.Resumed(now, ResendAfterPause)
 	push("a resend with a gap", 2*time.Second, 9, 7)
-	push("the gap is final", resendGrace, 10, 10)
+	push("the gap is final", ResendAfterPause.grace, 10, 10)
 	r.Suspect(now)
 	push("an unexplained gap", 0, 12, 10)
 	push("no resume follows", reorderTimeout, 13, 13)
-	r.Resumed(now)
+	r.Resumed(now, ResendAfterPause)
 	r.AwaitResume(now.Add(2 * time.Second))
 	push("when the resend is due, but the socket is in doubt", 2*time.Second, 15, 13)
-	push("the gap stays open", resendGrace, 16, 13)
+	push("the gap stays open", ResendAfterPause.grace, 16, 13)
+	r.Resumed(now, ResendAfterRestart)
+	push("a retransmission ahead of an early resend", 0, 17, 13)
+	push("the early resend", 600*time.Millisecond, 14, 17)
+	push("its gap is final before a late resend would start", 400*time.Millisecond, 19, 19)
 }
 
-func TestLatePacketIsNotAResend(t *testing.T) {
-	for delay, want := range map[time.Duration]bool{time.Second: false, 2100 * time.Millisecond: true, 3 * time.Second: false} {
+func TestOnlyATimelyPacketIsAResend(t *testing.T) {
+	for _, tt := range []struct {
+		timing ResendTiming
+		delay  time.Duration
+		want   bool
+	}{
+		{ResendAfterPause, time.Second, false},
+		{ResendAfterPause, 2100 * time.Millisecond, true},
+		{ResendAfterPause, 3 * time.Second, false},
+		{ResendAfterRestart, 200 * time.Millisecond, true},
+		{ResendAfterRestart, time.Second, true},
+		{ResendAfterRestart, 2100 * time.Millisecond, false},
+	} {
 		var r Reorder
-		r.Resumed(start)
-		if r.ResendDue(start.Add(delay)) != want {
-			t.Errorf("%v after the resume: a resend is due: %t", delay, !want)
+		r.Resumed(start, tt.timing)
+		if r.ResendDue(start.Add(tt.delay)) != tt.want {
+			t.Errorf("%v, %v after the resume: a resend is due: %t", tt.timing, tt.delay, !tt.want)
 		}
-		r.Push(&roompb.Data{Sequence: 9}, start.Add(delay))
-		if r.Resent() != want {
-			t.Errorf("a packet %v after the resume: resent is %t", delay, !want)
+		r.Push(&roompb.Data{Sequence: 9}, start.Add(tt.delay))
+		if r.Resent() != tt.want {
+			t.Errorf("%v, a packet %v after the resume: resent is %t", tt.timing, tt.delay, !tt.want)
 		}
 	}
 }

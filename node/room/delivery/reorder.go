@@ -10,15 +10,29 @@ import (
 	roompb "maille/proto/room"
 )
 
+// ResendTiming describes when a client resends its packets after a ReconnectResponse.
+type ResendTiming struct {
+	// delay is how long the client sends nothing. The first packet after it starts the resend, or is a retransmission
+	// just ahead of it.
+	delay time.Duration
+	// window is how long after delay a resend normally arrives. A later packet may instead have been sent after the
+	// attempt failed.
+	window time.Duration
+	// grace is how long after the first packet of a resend a gap can still close.
+	grace time.Duration
+}
+
+var (
+	// ResendAfterPause is for a client that waits for 2 s. The window allows for its round trip.
+	ResendAfterPause = ResendTiming{
+		delay: 1900 * time.Millisecond, window: 500 * time.Millisecond, grace: 300 * time.Millisecond,
+	}
+	// ResendAfterRestart is for a client that waits only for its ICE restart and DTLS handshake, which take about five
+	// round trips. A retransmission on the old path can precede the resend by most of that time.
+	ResendAfterRestart = ResendTiming{window: 1500 * time.Millisecond, grace: time.Second}
+)
+
 const (
-	// resendDelay is slightly less than the 2 s for which livekit-client sends nothing after a ReconnectResponse. The
-	// first packet after it starts the resend, or is a retransmission just ahead of it.
-	resendDelay = 1900 * time.Millisecond
-	// resendWindow is how long after resendDelay a resend normally arrives. It allows for the client's round trip. A later
-	// packet may instead have been sent after the attempt failed.
-	resendWindow = 500 * time.Millisecond
-	// resendGrace is how long after the first packet of a resend a gap can still close.
-	resendGrace = 300 * time.Millisecond
 	// reorderTimeout limits the wait for a resend, and for a resume by a client whose socket still seems open. It covers
 	// livekit-client's longest pause before its fourth attempt.
 	reorderTimeout = 4 * time.Second
@@ -32,7 +46,8 @@ const (
 // can also be in transit from the previous node. The zero value holds nothing back.
 type Reorder struct {
 	interrupted        bool
-	resent             bool // a packet arrived within resendWindow
+	resent             bool // a packet arrived within the timing's window
+	timing             ResendTiming
 	resendAt, deadline time.Time
 	packets            []Entry // sorted by sequence number
 	bytes              int
@@ -42,9 +57,9 @@ type Reorder struct {
 func (r *Reorder) Interrupted() { r.interrupted = true }
 
 // Resumed records that the client has been told what to resend.
-func (r *Reorder) Resumed(now time.Time) {
-	r.interrupted, r.resent = false, false
-	r.resendAt, r.deadline = now.Add(resendDelay), now.Add(reorderTimeout)
+func (r *Reorder) Resumed(now time.Time, timing ResendTiming) {
+	r.interrupted, r.resent, r.timing = false, false, timing
+	r.resendAt, r.deadline = now.Add(timing.delay), now.Add(reorderTimeout)
 }
 
 // Suspect records a gap that may come from an attempt to resume which this node has not seen.
@@ -63,9 +78,9 @@ func (r *Reorder) AwaitResume(now time.Time) {
 // Stop ends the wait for missing packets.
 func (r *Reorder) Stop() { r.interrupted, r.resendAt, r.deadline = false, time.Time{}, time.Time{} }
 
-// ResendDue reports whether the packets that a client resends after a resume are expected within resendWindow of now.
+// ResendDue reports whether the packets that a client resends after a resume are expected about now.
 func (r *Reorder) ResendDue(now time.Time) bool {
-	return !r.interrupted && !r.resendAt.IsZero() && now.Sub(r.resendAt).Abs() < resendWindow
+	return !r.interrupted && !r.resendAt.IsZero() && now.Sub(r.resendAt).Abs() < r.timing.window
 }
 
 // Resent reports whether the client has just resent what it could, so that the remaining gaps will not close.
@@ -73,8 +88,8 @@ func (r *Reorder) Resent() bool { return r.resent && !r.interrupted }
 
 func (r *Reorder) Push(d *roompb.Data, now time.Time) {
 	if !r.resendAt.IsZero() && !now.Before(r.resendAt) {
-		r.resent = now.Sub(r.resendAt) <= resendWindow
-		r.resendAt, r.deadline = time.Time{}, now.Add(resendGrace)
+		r.resent = now.Sub(r.resendAt) <= r.timing.window
+		r.resendAt, r.deadline = time.Time{}, now.Add(r.timing.grace)
 	}
 	i, _ := slices.BinarySearchFunc(r.packets, d.Sequence, func(e Entry, n uint32) int {
 		return cmp.Or(cmp.Compare(e.Sequence, n), -1) // after an earlier copy

@@ -87,6 +87,10 @@ const (
 	// back while resuming, and none at all if last_message_seq is 0. The node therefore answers 1 instead of 0, and
 	// takes a gap in the sequence numbers as a sign that the client is resuming.
 	ShortResend
+	// EarlyResend: livekit-client 2.26.0 resends 2 s after a ReconnectResponse. From 2.26.3, it resends as soon as the
+	// browser's statistics show a new ICE session, or else after 3 s. Firefox is not known to report that session, so
+	// the node waits for it as for the earlier versions.
+	EarlyResend
 	// DepartureBySid: livekit-client accepts a departure that names only a sid. Its token therefore lists the sids that it
 	// knows; see clientview.Listing.
 	DepartureBySid
@@ -138,6 +142,7 @@ var table = []struct {
 		// Version 1 does not resend at all. The built-in page reports it too, and resends everything immediately.
 		return c.GetSdk() == livekit.ClientInfo_JS && !strings.HasPrefix(c.GetVersion(), "1.")
 	}},
+	{EarlyResend, func(c *livekit.ClientInfo, _ bool) bool { return isWebSDKFrom(c, 2, 26, 3) && !isFirefox(c) }},
 	{DepartureBySid, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS }},
 	{IgnoresFirstLeave, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS }},
 	{BrokenH264, func(c *livekit.ClientInfo, _ bool) bool { return hasBrokenH264(c) }},
@@ -237,10 +242,13 @@ func AcceptsEagerHandshake(c *livekit.ClientInfo) bool {
 
 // RejoinsWhileConnecting reports whether a client's first connect call is known to succeed after a request to rejoin.
 // Only livekit-client from 2.25 is tested.
-func RejoinsWhileConnecting(c *livekit.ClientInfo) bool {
-	var major, minor int
-	_, _ = fmt.Sscanf(c.GetVersion(), "%d.%d", &major, &minor) // an unknown version is 0.0
-	return c.GetSdk() == livekit.ClientInfo_JS && (major > 2 || major == 2 && minor >= 25)
+func RejoinsWhileConnecting(c *livekit.ClientInfo) bool { return isWebSDKFrom(c, 2, 25, 0) }
+
+// isWebSDKFrom reports whether a client is livekit-client in the given version or a later one.
+func isWebSDKFrom(c *livekit.ClientInfo, major, minor, patch int) bool {
+	var v [3]int
+	_, _ = fmt.Sscanf(c.GetVersion(), "%d.%d.%d", &v[0], &v[1], &v[2]) // an unknown version is 0.0.0
+	return c.GetSdk() == livekit.ClientInfo_JS && slices.Compare(v[:], []int{major, minor, patch}) >= 0
 }
 
 // lastSafariVP9 is the last Safari version whose VP9 output other clients can decode.

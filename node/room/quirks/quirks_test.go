@@ -63,6 +63,19 @@ func TestQuirks(t *testing.T) {
 	}
 }
 
+func TestEarlyResendByVersion(t *testing.T) {
+	for version, want := range map[string]bool{
+		"": false, "1.1": false, "2.5.10": false, "2.26.0": false, "2.26.3": true, "2.100.0": true, "3.0.0-rc.1": true,
+	} {
+		for _, browser := range []string{"chrome", "firefox"} {
+			c := &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Version: version, Browser: browser}
+			if got := Of(c, true).Has(EarlyResend); got != (want && browser == "chrome") {
+				t.Errorf("livekit-client %q in %s: EarlyResend is %t", version, browser, got)
+			}
+		}
+	}
+}
+
 func TestPaddingOnlyForKnownReceivers(t *testing.T) {
 	for sdk, want := range map[livekit.ClientInfo_SDK]bool{
 		livekit.ClientInfo_JS: true, livekit.ClientInfo_PYTHON: true,
