@@ -196,3 +196,24 @@ func TestOnlyAJoinBehindAPartitionExcusesAMissingResend(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyARemovalBehindAPartitionExcusesAWrongLeave(t *testing.T) {
+	for _, tt := range []struct {
+		stop, node string
+		healedAt   Time
+		violation  bool
+	}{
+		{"remove-node", "n1", 9000, false},
+		{"remove-node", "n1", 3900, true},
+		{"remove-node", "n3", 9000, true},
+		{"stop", "n1", 9000, true},
+	} {
+		h := edit(Fault, func(e *Event) { e.Name, e.Reason, e.Node = Stopping, tt.stop, tt.node })(meeting())
+		h = append(h, Event{Kind: Fault, At: 3500, Until: tt.healedAt, Name: Unreachable, Node: tt.node},
+			Event{Kind: Webhook, ID: "ann left", Name: "participant_left", Sid: "PA_ann", Reason: "SERVER_SHUTDOWN"})
+		got := slices.ContainsFunc(Check(h).Violations, func(v Violation) bool { return v.Invariant == Webhooks })
+		if got != tt.violation {
+			t.Errorf("%+v: violation is %t", tt, got)
+		}
+	}
+}

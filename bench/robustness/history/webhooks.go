@@ -54,6 +54,8 @@ func (c *checker) checkWebhooks() {
 	for _, v := range c.events[View] {
 		switch s, want := sessions[v.Sid], v.self().tracks(); {
 		case v.Error != "":
+		case s != nil && !s.present && s.reason == "SERVER_SHUTDOWN" && c.ownerRemovedWhileCutOff(v.Sid):
+			c.applies(Webhooks, "reported by a node that was removed behind a partition")
 		case s == nil || !s.present:
 			c.violated(Webhooks, "%s (%s) is present but reported absent", v.Page, v.Sid)
 		case !slices.Equal(slices.Sorted(maps.Keys(s.tracks)), want):
@@ -79,4 +81,16 @@ func (c *checker) checkWebhooks() {
 			c.violated(Webhooks, "the move of %s (%s) is reported as %s", call.Identity, call.Sid, s.reason)
 		}
 	}
+}
+
+// ownerRemovedWhileCutOff reports whether a node of a session stopped for good during a partition. Only that node knows
+// that it has reported the session's end, so no other can correct the report.
+func (c *checker) ownerRemovedWhileCutOff(sid string) bool {
+	return c.has(Fault, func(stop Event) bool {
+		served := func(e Event) bool { return e.Sid == sid && e.Node == stop.Node }
+		cutOff := func(f Event) bool {
+			return f.Name == Unreachable && f.Node == stop.Node && f.At <= stop.Until && stop.At <= f.Until
+		}
+		return stop.Reason == "remove-node" && (c.has(Joined, served) || c.has(Resumed, served)) && c.has(Fault, cutOff)
+	})
 }
