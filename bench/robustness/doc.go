@@ -12,7 +12,8 @@
 //
 // # Seeds
 //
-// Meetings start with up to six nodes. Seeds above 10000 add a condition:
+// Meetings start with up to six nodes. Seeds above 5000 add a condition:
+//   - To 10000, the pages run livekit-client 2.26.3, which ends a resume and resends its messages sooner than 2.25.
 //   - To 20000, nodes report overload and move meetings. They still run at full speed.
 //   - To 30000, one node's media port is blocked.
 //   - To 40000, clients request no region, so faults coincide with region learning.
@@ -43,8 +44,8 @@
 //
 // The checker exempts the losses that the guarantees exclude, such as messages written to a failed connection. A run
 // prints the exempt share of each invariant, and fails if one exceeds its figure in exemptions_test.go by more than
-// goroutine scheduling explains. Service seeds are counted separately. With fewer than 200 seeds, the excess must also
-// be significant in a one-sided t-test over the seeds, at 99%. That test needs at least 30 seeds.
+// goroutine scheduling explains. Some ranges of seeds are counted separately. With fewer than 200 seeds, the excess
+// must also be significant in a one-sided t-test over the seeds, at 99%. That test needs at least 30 seeds.
 //
 // # What is not covered
 //

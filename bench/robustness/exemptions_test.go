@@ -15,6 +15,8 @@ type shares map[history.Invariant]float64
 var (
 	exemptInSeeds     = shares{history.Acknowledged: 1, history.Delivery: 8.1, history.Sessions: 21}
 	exemptInSchedules = shares{history.Acknowledged: 8.3, history.Delivery: 10.4, history.Sessions: 31}
+	// These seeds end more sessions whose node is lost, with either version of the SDK.
+	exemptInEarlyResendSeeds = shares{history.Acknowledged: 1, history.Delivery: 6.5, history.Sessions: 26}
 	// Single servers and meetings that open without a quorum meet more double faults.
 	exemptInServiceSeeds = shares{
 		history.Acknowledged: 6, history.ChatHistory: 5, history.Delivery: 6, history.Names: 1, history.Sessions: 12,

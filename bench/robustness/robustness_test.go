@@ -51,6 +51,10 @@ func TestSeeds(t *testing.T) {
 		"connected: checked", "diagnosis: checked")
 	jobs = slices.DeleteFunc(jobs, degraded)
 	const takenOver = "sessions: taken over"
+	resendsEarly := func(j job) bool { return j.ResendsEarly() }
+	runSeeds(t, slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return !resendsEarly(j) }),
+		exemptInEarlyResendSeeds, "acknowledged: checked", takenOver)
+	jobs = slices.DeleteFunc(jobs, resendsEarly)
 	holdsCouncil := func(j job) bool { return j.HoldsCouncil() }
 	runSeeds(t, slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return !holdsCouncil(j) }),
 		exemptInCouncilSeeds, "groups: checked", "ballots: checked")

@@ -154,6 +154,7 @@ func (r *run) open(who, region, identity, token string) {
 	cfg := browser.Config{
 		Name: name, Identity: identity, Room: r.room, Region: hint, Token: token, BuiltInPage: isTypist(who),
 		ListenPacket: u.media.ListenPacket, Rand: r.random(name), Now: r.now, Record: r.record,
+		ResendsEarly: r.ResendsEarly(),
 		Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
 			refused := false
 			if r.locked(func() { refused = time.Now().Before(u.refusedUntil) }); refused {

@@ -9,11 +9,15 @@ import (
 	"maille/proto/livekit"
 )
 
-// The SDK's minReconnectWait and peerConnectionTimeout.
+// The SDK's timeouts.
 const (
-	minReconnectWait      = 2 * time.Second
+	minReconnectWait      = 2 * time.Second // until version 2.26.0
+	iceRestartTimeout     = 3 * time.Second // replaces minReconnectWait in 2.26.3
 	peerConnectionTimeout = 15 * time.Second
 )
+
+// pollInterval is how often the SDK checks its peer connection while it reconnects.
+const pollInterval = 50 * time.Millisecond
 
 // retryDelays is the SDK's DefaultReconnectPolicy, in milliseconds.
 var retryDelays = []int{0, 300, 1200, 2700, 4800, 7000, 7000, 7000, 7000, 7000}
@@ -171,8 +175,24 @@ func (p *Page) resume(done func(error)) {
 
 // awaitTransport is the SDK's waitForPCReconnected, followed by its check of the socket.
 func (p *Page) awaitTransport(done func(error)) {
-	const pollInterval = 50 * time.Millisecond
-	deadline := time.Now().Add(minReconnectWait + peerConnectionTimeout)
+	if !p.cfg.ResendsEarly {
+		p.after(minReconnectWait, func() { p.awaitConnection(done) })
+		return
+	}
+	deadline := time.Now().Add(iceRestartTimeout)
+	var poll func()
+	poll = func() {
+		if p.peer.restarted() || time.Now().After(deadline) {
+			p.awaitConnection(done)
+		} else {
+			p.after(pollInterval, poll)
+		}
+	}
+	poll()
+}
+
+func (p *Page) awaitConnection(done func(error)) {
+	deadline := time.Now().Add(peerConnectionTimeout)
 	var poll func()
 	poll = func() {
 		switch connected := p.peer.connected(); {
@@ -186,7 +206,7 @@ func (p *Page) awaitTransport(done func(error)) {
 			p.after(pollInterval, poll)
 		}
 	}
-	p.after(minReconnectWait, poll)
+	poll()
 }
 
 func (p *Page) sendSyncState() {

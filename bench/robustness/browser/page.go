@@ -1,4 +1,5 @@
 // Package browser models a web page that runs livekit-client 2.25 with a single peer connection, for synctest bubbles.
+// Config.ResendsEarly selects the shorter resume of 2.26.3.
 //
 // Like the SDK, a page runs on one event loop. Its files follow the SDK's: signal.go is SignalClient, engine.go is
 // RTCEngine, room.go is Room, local.go is LocalParticipant, remote.go is RemoteParticipant, and reliable.go is
@@ -24,6 +25,8 @@ type Config struct {
 	Name, Identity, Room, Region, Token string
 	// BuiltInPage makes the page report that it is the built-in one, whose chat the nodes keep.
 	BuiltInPage bool
+	// ResendsEarly selects livekit-client 2.26.3, which waits for a new ICE session in a resume, instead of for 2 s.
+	ResendsEarly bool
 	// Dial opens a signalling connection to any node.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 	// ListenPacket opens a media socket.

@@ -99,6 +99,9 @@ func (c *peer) connected() bool {
 	return c.transport != nil && c.transport.encrypt != nil && time.Since(c.aliveAt) < disconnectedTimeout
 }
 
+// restarted reports whether the peer is connected with its latest ICE credentials.
+func (c *peer) restarted() bool { return c.answered == c.generation && c.checked && c.connected() }
+
 func (c *peer) tick() {
 	if c.transport == nil {
 		return

@@ -27,6 +27,7 @@ type negotiation struct {
 	again         bool           // another offer must follow
 	awaitedSince  time.Time      // start of the oldest negotiate call that is not complete
 	generation    int            // of the ICE credentials
+	answered      int            // the generation that the answer belongs to
 }
 
 func (c *peer) addReceivers(audios, videos uint32) {
@@ -101,6 +102,9 @@ func (c *peer) setAnswer(answer *livekit.SessionDescription) {
 		return
 	}
 	c.answer, c.pending = answer, false
+	if !c.restarting {
+		c.answered = c.generation
+	}
 	for _, t := range c.offered {
 		if t != nil {
 			t.negotiated = true

@@ -75,6 +75,9 @@ func (p *Page) openSocket(req *livekit.JoinRequest, done func(*livekit.SignalRes
 
 func (p *Page) dial(req *livekit.JoinRequest, token string) (*websocket.Conn, error) {
 	req.ClientInfo = &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Version: "2.25.0", Protocol: protocol, Browser: "chrome"}
+	if p.cfg.ResendsEarly {
+		req.ClientInfo.Version = "2.26.3"
+	}
 	if p.cfg.BuiltInPage {
 		req.ClientInfo.OtherSdks, req.ClientInfo.PageMessages = quirks.BuiltInPage, true
 	}
