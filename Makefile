@@ -138,7 +138,7 @@ minutes-test: build
 steady: ## find flaky tests by running each Go test 500 times, or for 4 s; ARGS='--seconds 60 ./node/room' runs fewer tests for longer
 	FULL_TESTS=1 .ci/steady.py $(ARGS)
 
-SEEDS ?= 1-2000,10001-10150,20001-20100,30001-30100,40001-40400,45001-46000,50001-50500,60001-61000
+SEEDS ?= 1-2000,5001-5500,10001-10150,20001-20100,30001-30100,40001-40400,45001-46000,50001-50500,60001-61000
 robustness: ## simulate meetings under overlapping faults, one for each of SEEDS, and check the guarantees; ARGS='-shrink 0' skips shrinking
 	go test ./bench/robustness -count=1 -v -timeout 0 -run '^TestSeeds$$' -seeds $(SEEDS) -out $(CURDIR)/bench/out/robustness $(ARGS)
 
@@ -182,7 +182,7 @@ scenarios = status=0; for name in $(1); do bin/maille bench run $$name $(3) --ou
 
 PUBLISHED := cameras-150 visio-150 meeting-30 lossy-wan
 RESULTS := $(PUBLISHED) crowd-1000 meeting-150 kill-node lose-quorum drain flash-crowd scale-out webinar-1000 hour-start speaker-1000 regions-10
-bench-results: build ## run the meeting scenarios, and compare those in bench/RESULTS.md with its figures (15 min); RESULTS=drain selects scenarios
+bench-results: build ## run the meeting scenarios, and compare those in bench/RESULTS.md with its figures (23 min); RESULTS=drain selects scenarios
 	@rm -rf $(RESULTS:%=bench/out/results/%); $(call scenarios,$(RESULTS),bench/out/results,--fit); \
 		bin/maille bench table $(RESULTS:%=bench/out/results/%) && go run ./bench/published $(addprefix bench/out/results/,$(filter $(PUBLISHED),$(RESULTS))) && exit $$status
 
