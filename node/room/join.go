@@ -119,6 +119,7 @@ func (r *Room) connect(j *signal.Join, resumed bool) (*Participant, error) {
 		AwaitAnswer: p.quirks.Has(quirks.AnswerBeforeMedia), SilentPackets: p.quirks.Has(quirks.TrackByPacket), OneOffer: p.quirks.Has(quirks.OneOffer),
 		Libwebrtc: quirks.UsesLibwebrtc(p.join.Client), OffersOnRequest: p.quirks.Has(quirks.OffersOnRequest),
 		PadVideo: quirks.AcceptsPadding(p.join.Client), EagerHandshake: quirks.AcceptsEagerHandshake(p.join.Client),
+		StrictUsername: p.quirks.Has(quirks.EarlyResend),
 	}
 	_ = r.call(func() {
 		settings := r.exchange.Record().GetSettings()

@@ -34,6 +34,10 @@ type Options struct {
 	// nominated a path, support SRTP with AES-GCM, and be able to change its DTLS role when it moves to another node.
 	// It must also keep its certificate when it moves; see transport.anticipate.
 	EagerHandshake bool
+	// StrictUsername ignores connectivity checks from an ICE restart that was not offered to this node. Chromium sends
+	// them to its former node until it has the next one's answer. If they succeed, livekit-client 2.26.3 ends its resume
+	// and sends messages. These go to the wrong node, or close the data channel for good if the answer is being applied.
+	StrictUsername bool
 
 	// The following options are workarounds for particular clients. Chromium and Safari need none of them.
 

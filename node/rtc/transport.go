@@ -87,6 +87,9 @@ func (t *transport) apply(remote sdp.Transport, offer bool) {
 	if offer && before.Ufrag != "" && (remote.Ufrag != before.Ufrag || remote.Password != before.Password) {
 		t.restart()
 	}
+	if t.peer.options.StrictUsername {
+		t.ice.Expect(remote.Ufrag)
+	}
 	locked(&t.mu, func() {
 		if t.agreed == nil {
 			t.agreed = agree(remote, offer, t.peer.options)

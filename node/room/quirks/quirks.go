@@ -89,7 +89,7 @@ const (
 	ShortResend
 	// EarlyResend: livekit-client 2.26.0 resends 2 s after a ReconnectResponse. From 2.26.3, it resends as soon as the
 	// browser's statistics show a new ICE session, or else after 3 s. Firefox is not known to report that session, so
-	// the node waits for it as for the earlier versions.
+	// the node waits for it as for the earlier versions. See also rtc.Options.StrictUsername.
 	EarlyResend
 	// DepartureBySid: livekit-client accepts a departure that names only a sid. Its token therefore lists the sids that it
 	// knows; see clientview.Listing.

@@ -105,12 +105,12 @@ type exchange struct{ request, response stun.Message }
 
 var exchanges = sync.Pool{New: func() any { return new(exchange) }}
 
-// answer authenticates and answers a check (RFC 8445 section 7.3). The client's half of the username is ignored,
-// because a check may arrive before the description that contains it. The password alone authenticates the client.
+// answer authenticates and answers a check (RFC 8445 section 7.3). The password alone authenticates the client.
+// Its half of the username only counts after Session.Expect, because a check may precede the client's description.
 func (r *Responder) answer(x *exchange, on Path) (accepted bool) {
 	in, out := &x.request, &x.response
 	user, _ := in.Get(stun.AttrUsername)
-	ufrag, _, ok := bytes.Cut(user, []byte(":"))
+	ufrag, client, ok := bytes.Cut(user, []byte(":"))
 	r.mu.RLock()
 	s := r.byUfrag[string(ufrag)]
 	r.mu.RUnlock()
@@ -120,6 +120,9 @@ func (r *Responder) answer(x *exchange, on Path) (accepted bool) {
 	key := s.key.Load()
 	if key.ufrag != string(ufrag) || key.password.Check(in) != nil {
 		return false
+	}
+	if want := key.client.Load(); want != nil && *want != string(client) {
+		return true // an ICE restart that is not this session's, which is no abuse
 	}
 	conflict := in.Contains(stun.AttrICEControlled) // a lite agent cannot take the controlling role (section 6.1.1)
 	c := check{id: in.TransactionID, nominates: in.Contains(stun.AttrUseCandidate)}

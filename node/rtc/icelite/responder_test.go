@@ -217,6 +217,24 @@ func TestRestart(t *testing.T) {
 	}
 }
 
+func TestExpectedUsername(t *testing.T) {
+	f := newFixture()
+	s := f.session
+	answered := func() bool { return f.exchange(checkFor(s), at(1)) != nil } // with the fragment "theirs"
+	s.Expect("former")
+	if answered() {
+		t.Error("a check from another ICE session was answered")
+	}
+	s.Restart()
+	if !answered() {
+		t.Error("a check that precedes the client's description was ignored")
+	}
+	s.Expect("theirs")
+	if !answered() {
+		t.Error("a check with the expected fragment was ignored")
+	}
+}
+
 func TestAddressesAreLimited(t *testing.T) {
 	f := newFixture()
 	other := f.NewSession(f, nil)

@@ -82,6 +82,8 @@ type Session struct {
 type credentials struct {
 	ufrag    string
 	password stun.MessageIntegrity
+	// client is the client's username fragment, or nil to accept any. See Session.Expect.
+	client atomic.Pointer[string]
 }
 
 // NewSession returns a session that already answers checks. The handler runs under unit.
@@ -98,6 +100,9 @@ func (s *Session) Credentials() (ufrag, password string) {
 	return key.ufrag, string(key.password)
 }
 
+// Expect ignores checks with any other client username fragment, until Restart.
+func (s *Session) Expect(clientUfrag string) { s.key.Load().client.Store(&clientUfrag) }
+
 // Status returns the current status.
 func (s *Session) Status() Status {
 	s.mu.Lock()
@@ -108,7 +113,7 @@ func (s *Session) Status() Status {
 // Restart replaces the credentials and closes the TCP connections. A selected UDP path stays in use until a check
 // arrives with the new credentials (RFC 8445 section 9).
 func (s *Session) Restart() {
-	r, key := s.responder, &credentials{rand.Text()[:ufragSize], stun.MessageIntegrity(rand.Text())}
+	r, key := s.responder, &credentials{ufrag: rand.Text()[:ufragSize], password: stun.MessageIntegrity(rand.Text())}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
