@@ -74,7 +74,8 @@ func (c *peer) useRemote() {
 }
 
 func (c *peer) check() {
-	m := stun.MustBuild(stun.TransactionID, stun.BindingRequest, stun.NewUsername(c.remoteUfrag+":"+c.ufrag()),
+	user := stun.NewUsername(c.remoteUfrag + ":" + ufrag(c.answered))
+	m := stun.MustBuild(stun.TransactionID, stun.BindingRequest, user,
 		stun.RawAttribute{Type: stun.AttrUseCandidate}, stun.NewShortTermIntegrity(c.remote("ice-pwd")), stun.Fingerprint)
 	_, _ = c.socket.WriteTo(m.Raw, c.transport.remote)
 }

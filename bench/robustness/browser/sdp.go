@@ -27,7 +27,8 @@ type negotiation struct {
 	again         bool           // another offer must follow
 	awaitedSince  time.Time      // start of the oldest negotiate call that is not complete
 	generation    int            // of the ICE credentials
-	answered      int            // the generation that the answer belongs to
+	inOffer       int            // the generation in offer
+	answered      int            // the generation that answer belongs to
 }
 
 func (c *peer) addReceivers(audios, videos uint32) {
@@ -39,7 +40,7 @@ func (c *peer) addReceivers(audios, videos uint32) {
 	}
 }
 
-func (c *peer) ufrag() string { return fmt.Sprint("page", c.generation) }
+func ufrag(generation int) string { return fmt.Sprint("page", generation) }
 
 func (c *peer) createOffer() *livekit.SessionDescription {
 	var b strings.Builder
@@ -48,7 +49,8 @@ func (c *peer) createOffer() *livekit.SessionDescription {
 	for i := range c.sections {
 		fmt.Fprint(&b, " ", i+1)
 	}
-	transport := fmt.Sprintf("c=IN IP4 0.0.0.0\na=ice-ufrag:%s\na=ice-pwd:%024d\na=fingerprint:%s\na=setup:actpass\n", c.ufrag(), c.generation, fingerprint())
+	transport := fmt.Sprintf("c=IN IP4 0.0.0.0\na=ice-ufrag:%s\na=ice-pwd:%024d\na=fingerprint:%s\na=setup:actpass\n",
+		ufrag(c.generation), c.generation, fingerprint())
 	fmt.Fprintf(&b, "\nm=application 9 UDP/DTLS/SCTP webrtc-datachannel\n%sa=mid:0\na=sctp-port:5000\n", transport)
 	for i, s := range c.sections {
 		f := &formats[s.kind]
@@ -69,7 +71,7 @@ func (c *peer) createOffer() *livekit.SessionDescription {
 		}
 	}
 	c.offer = &livekit.SessionDescription{Type: "offer", Id: id, Sdp: strings.ReplaceAll(b.String(), "\n", "\r\n")}
-	c.offered, c.pending, c.again = c.page.local, true, false
+	c.offered, c.pending, c.again, c.inOffer = c.page.local, true, false, c.generation
 	return c.offer
 }
 
@@ -101,10 +103,7 @@ func (c *peer) setAnswer(answer *livekit.SessionDescription) {
 	if !c.pending || answer.Id != 0 && answer.Id < c.offer.Id {
 		return
 	}
-	c.answer, c.pending = answer, false
-	if !c.restarting {
-		c.answered = c.generation
-	}
+	c.answer, c.pending, c.answered = answer, false, c.inOffer
 	for _, t := range c.offered {
 		if t != nil {
 			t.negotiated = true
