@@ -1,6 +1,8 @@
 package rtc
 
 import (
+	"bytes"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -13,6 +15,7 @@ import (
 	"github.com/pion/transport/v5/vnet"
 	"github.com/pion/webrtc/v4"
 
+	"maille/node/rtc/icelite"
 	"maille/node/rtc/rtpio"
 	"maille/relay"
 	"maille/relay/track"
@@ -70,6 +73,36 @@ func TestFirstHandshakeMessage(t *testing.T) {
 					t.Errorf("the peer uses the node's shared certificate: %t", shared)
 				}
 			})
+		})
+	}
+}
+
+// A browser that is moving to another node checks its new candidates against this one, too.
+func TestCheckFromAnotherRestart(t *testing.T) {
+	for _, strict := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newTestEnv(t)
+			defer w.close()
+			id := stun.NewTransactionID()
+			var answered atomic.Bool
+			w.router.AddChunkFilter(func(c vnet.Chunk) bool {
+				if bytes.Contains(c.UserData(), id[:]) {
+					answered.Store(true)
+				}
+				return true
+			})
+			d := w.duplex(func(o *Options) { o.StrictUsername = strict })
+			defer d.pc.GracefulClose()
+			d.negotiate()
+			w.wait("the connection", func() bool { return d.pc.ConnectionState() == webrtc.PeerConnectionStateConnected })
+			ufrag, password := d.peer.transport.ice.Credentials()
+			check := stun.MustBuild(stun.NewTransactionIDSetter(id), stun.BindingRequest,
+				stun.NewUsername(ufrag+":restarted"), stun.NewShortTermIntegrity(password))
+			w.engine.ice.Take(check.Raw, icelite.Path{Remote: netip.MustParseAddrPort(clientIP + ":9")})
+			time.Sleep(100 * time.Millisecond)
+			if answered.Load() == strict {
+				t.Errorf("StrictUsername is %t, and the check was answered: %t", strict, answered.Load())
+			}
 		})
 	}
 }
