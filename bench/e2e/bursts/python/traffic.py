@@ -134,8 +134,17 @@ class Traffic:
         return request.payload
 
     async def follow(self, track: rtc.RemoteDataTrack) -> None:
-        async for frame in track.subscribe():
-            self.received("frame", frame.payload.decode().rstrip())
+        """Subscribes again after a timeout, because the SDK does not repeat a request that was lost with its socket."""
+        while True:
+            try:
+                async for frame in track.subscribe():
+                    self.received("frame", frame.payload.decode().rstrip())
+            except rtc.SubscribeDataTrackError as error:
+                if "timed-out" not in str(error):
+                    raise
+                self.record("failed", type="subscription", error=str(error))
+            else:
+                return
 
     async def hum(self) -> None:
         source = rtc.AudioSource(SAMPLE_RATE, 1)
