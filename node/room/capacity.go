@@ -41,10 +41,17 @@ func (c *capacity) awaitPeers(ctx context.Context, until time.Time) {
 // awaitInitialSync delays a join until the other nodes have reported their participants. It returns immediately if this
 // node has already processed a join.
 func (c *capacity) awaitInitialSync(ctx context.Context) {
-	if until := c.room.opened.Load().Add(peerSyncTimeout); !c.decided.Load() && c.room.env.Now().Before(until) {
-		c.awaitPeers(ctx, until)
+	if !c.decided.Load() {
+		c.awaitFirstReports(ctx)
 	}
 	c.decided.Store(true)
+}
+
+// awaitFirstReports waits for the other nodes' participants if the room has just opened on this node.
+func (c *capacity) awaitFirstReports(ctx context.Context) {
+	if until := c.room.opened.Load().Add(peerSyncTimeout); c.room.env.Now().Before(until) {
+		c.awaitPeers(ctx, until)
+	}
 }
 
 // countsTowardLimit reports whether a participant counts toward max_participants. Only visible standard and SIP

@@ -16,7 +16,7 @@ import (
 func (s *Session) resume(ctx context.Context, c signal.Conn) error {
 	var p *Participant
 	if s.room.call(func() { p = s.room.Sessions.resume(s.join, c) }); p == nil {
-		p = s.takeOver(c)
+		p = s.takeOver(ctx, c)
 	}
 	if p != nil {
 		return s.read(ctx, p, c)
@@ -105,6 +105,9 @@ func (p *Participant) resendState() {
 		p.room.data.Expect(p.list.listing.Unknown())
 	}
 	p.list.sendRoster()
+	if p.quirks.Has(quirks.DropsUnlisted) {
+		p.sendUpdates(p.room.participantView.Expected(p.list.viewer()))
+	}
 	p.list.setListing(p.room.participantView.Listed())
 	p.Tell(&livekit.RoomUpdate{Room: p.room.info()})
 	p.token.refresh()

@@ -1,6 +1,7 @@
 package room
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -98,14 +99,18 @@ func (ss *Sessions) priorSession(j *signal.Join) (*roompb.Member, map[string]*li
 }
 
 // takeOver takes over a participant from another node. It returns nil if that is not possible.
-func (s *Session) takeOver(c signal.Conn) *Participant {
+func (s *Session) takeOver(ctx context.Context, c signal.Conn) *Participant {
 	r, known := s.room, false
 	_ = r.call(func() {
 		prior, _ := r.Sessions.priorSession(s.join)
 		known = prior != nil
 	})
-	if !known || quirks.Of(s.join.Client, s.join.SinglePC).Has(quirks.FixedCertificate) {
+	q := quirks.Of(s.join.Client, s.join.SinglePC)
+	if !known || q.Has(quirks.FixedCertificate) {
 		return nil
+	}
+	if q.Has(quirks.DropsUnlisted) {
+		r.capacity.awaitFirstReports(ctx)
 	}
 	p, err := r.connect(s.join, true)
 	if err != nil {

@@ -84,6 +84,14 @@ func TestSecondResumeBeforeSyncState(t *testing.T) {
 
 // newSimulatedRoom is newTestRoom for a synctest bubble.
 func newSimulatedRoom(t *testing.T) *testRoom {
+	s := &testRoom{t: t}
+	record := &meshpb.Room{Name: "standup", Sid: "RM_1", Epoch: 1, Settings: new(meshpb.RoomSettings)}
+	s.room = New(&loneNode{engine: simulatedEngine(t), refused: &s.faults}, record, slog.New(slog.DiscardHandler))
+	t.Cleanup(func() { s.room.Close(livekit.DisconnectReason_ROOM_CLOSED, livekit.LeaveRequest_DISCONNECT) })
+	return s
+}
+
+func simulatedEngine(t *testing.T) *rtc.Engine {
 	network, log := sim.New(1), slog.New(slog.DiscardHandler)
 	t.Cleanup(func() { network.Close() })
 	udp, _ := network.Host("node", "", "10.0.0.1").ListenPacket("udp4", "10.0.0.1:7882")
@@ -92,8 +100,5 @@ func newSimulatedRoom(t *testing.T) *testRoom {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { engine.Close() })
-	s := &testRoom{t: t}
-	s.room = New(&loneNode{engine: engine, refused: &s.faults}, &meshpb.Room{Name: "standup", Sid: "RM_1", Epoch: 1, Settings: new(meshpb.RoomSettings)}, log)
-	t.Cleanup(func() { s.room.Close(livekit.DisconnectReason_ROOM_CLOSED, livekit.LeaveRequest_DISCONNECT) })
-	return s
+	return engine
 }

@@ -59,6 +59,20 @@ func (p *Participants) Overdue(now time.Time) (out []Update) {
 	return out
 }
 
+// Expected returns the updates that list the sessions which may still resume, and which this node knows only from their
+// tombstones. They are for a resuming client. Missed removes the sessions that do not return.
+func (p *Participants) Expected(to Viewer) (out []Update) {
+	for _, m := range p.roster.Interrupted(AbsenceTimeout) {
+		identity := m.Info.Identity
+		_, sent := p.versions[m.Info.Sid]
+		_, absent := p.absent[identity]
+		if !sent && !absent && mayResume(roster.Change{Old: m}) && identity != to.Identity && p.Lists(to, identity) {
+			out = append(out, Update{info: m.Info})
+		}
+	}
+	return out
+}
+
 // isAbsent reports whether the departure of a session is being withheld.
 func (p *Participants) isAbsent(sid string) bool {
 	a, ok := p.absent[p.roster.Tombstone(sid).GetMember().GetInfo().GetIdentity()]

@@ -67,3 +67,53 @@ func TestDeparturesAfterNodeFailure(t *testing.T) {
 	expect("departures at the timeout", departed(p.Overdue(now), p.Overdue(now), p.Missed(now)), "cleo")
 	expect("tracks added by a late resume", resume(publisher("cleo", "TR_c")), "TR_c")
 }
+
+func TestExpectedSessions(t *testing.T) {
+	lost := func(change func(*roompb.Tombstone)) *roompb.Tombstone {
+		out := &roompb.Tombstone{Member: publisher("bob", "TR_b")}
+		change(out)
+		return out
+	}
+	unchanged := func(*roompb.Tombstone) {}
+	later := func(ts *roompb.Tombstone) { ts.Member.Info.Sid, ts.Member.JoinedNs = "PA_later", 1 }
+	laterEnded := func(ts *roompb.Tombstone) { later(ts); ts.Ended = true }
+	ann := Viewer{Identity: "ann"}
+	for name, tt := range map[string]struct {
+		changes []func(*roompb.Tombstone) // one for each of Bob's tombstones
+		listed  []*roompb.Member
+		viewer  Viewer
+		want    []string // sids
+	}{
+		"may resume":    {changes: list(unchanged), viewer: ann, want: []string{"PA_bob"}},
+		"two sessions":  {changes: list(later, unchanged), viewer: ann, want: []string{"PA_later"}},
+		"left later":    {changes: list(unchanged, laterEnded), viewer: ann},
+		"has rejoined":  {changes: list(unchanged), viewer: ann, listed: []*roompb.Member{member("bob", "PA_new", 2)}},
+		"the viewer":    {changes: list(unchanged), viewer: Viewer{Identity: "bob"}},
+		"not on stage":  {changes: list(unchanged), viewer: Viewer{Identity: "ann", Audience: true}},
+		"hidden":        {changes: list(func(ts *roompb.Tombstone) { ts.Member.Hidden = true }), viewer: ann},
+		"cannot resume": {changes: list(func(ts *roompb.Tombstone) { ts.Member.History = nil }), viewer: ann},
+		"overdue": {
+			changes: list(func(ts *roompb.Tombstone) { ts.AgeMs = AbsenceTimeout.Milliseconds() }), viewer: ann,
+		},
+	} {
+		now := time.Unix(1e9, 0)
+		p := viewOf(t, now, tt.listed...)
+		for _, change := range tt.changes {
+			p.roster.Bury([]*roompb.Tombstone{lost(change)})
+		}
+		var got []string
+		for _, u := range p.Expected(tt.viewer) {
+			got = append(got, u.info.Sid)
+		}
+		if !slices.Equal(got, tt.want) {
+			t.Errorf("%s: expected sessions are %v, want %v", name, got, tt.want)
+		}
+		p.Missed(now)
+		p.Missed(now.Add(AbsenceTimeout))
+		if n := len(p.Expected(tt.viewer)); n > 0 {
+			t.Errorf("%s: %d sessions are expected after their departure", name, n)
+		}
+	}
+}
+
+func list[T any](items ...T) []T { return items }

@@ -73,6 +73,10 @@ const (
 	// OmitsDataTrackChannel: the sync_state of the Rust core lists no data track channel, although the client keeps
 	// using it. The node derives its stream ID from that of the lossy channel.
 	OmitsDataTrackChannel
+	// DropsUnlisted: when its resume ends, the Rust core (from livekit-ffi 0.12.73) reports as departed everyone who
+	// was in no update since the resume began, and aborts their streams and RPCs. Its first roster must therefore be
+	// complete, and include those who have yet to resume.
+	DropsUnlisted
 	// SyncAfterConnect: the Swift SDK sends its sync_state only while its subscriber transport is connected. After a node
 	// failure it may therefore need an offer first, so its token describes the m-lines that this offer must contain.
 	SyncAfterConnect
@@ -148,7 +152,7 @@ var table = []struct {
 	{BrokenH264, func(c *livekit.ClientInfo, _ bool) bool { return hasBrokenH264(c) }},
 	{IgnoresCloseFrame, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_ANDROID }},
 	{RejoinsOnLeave, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_FLUTTER }},
-	{RejoinsOnLeave | FragileResume | OmitsDataTrackChannel, func(c *livekit.ClientInfo, _ bool) bool {
+	{RejoinsOnLeave | FragileResume | OmitsDataTrackChannel | DropsUnlisted, func(c *livekit.ClientInfo, _ bool) bool {
 		return UsesRustCore(c)
 	}},
 	{SyncAfterConnect, func(c *livekit.ClientInfo, single bool) bool {

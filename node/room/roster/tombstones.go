@@ -197,6 +197,18 @@ func (r *Roster) Tombstones() iter.Seq[*roompb.Tombstone] {
 	}
 }
 
+// Interrupted returns the identities' latest sessions that left the roster less than maxAge ago without having ended.
+func (r *Roster) Interrupted(maxAge time.Duration) (out []*Member) {
+	ts := &r.tombstones
+	for identity, sids := range ts.byIdentity {
+		last := ts.bySid[slices.MaxFunc(sids, func(a, b string) int { return Compare(r.Tombstone(a), r.Tombstone(b)) })]
+		if !last.Ended && ts.elapsed-last.created < maxAge && r.Get(identity) == nil {
+			out = append(out, &Member{last.Node, last.Member})
+		}
+	}
+	return out
+}
+
 // Empty reports whether the roster has neither members nor tombstones.
 func (r *Roster) Empty() bool { return len(r.sorted) == 0 && len(r.tombstones.bySid) == 0 }
 
