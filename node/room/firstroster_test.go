@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/sim"
 	"maille/node/auth"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -19,7 +20,7 @@ import (
 func (s *testRoom) resumeAnn(sdk livekit.ClientInfo_SDK) *clientSocket {
 	return s.join("ann", func(j *signal.Join) {
 		j.Reconnect, j.ParticipantSid, j.SinglePC = true, "PA_ann", true
-		j.Claims.Session = &auth.Session{Room: "RM_1", Sid: "PA_ann", Version: 1}
+		j.Claims.Session = &auth.Session{Room: "RM_1", Sid: "PA_ann", Version: 1, DataChoices: map[string]int64{}}
 		j.Client = &livekit.ClientInfo{Sdk: sdk, Protocol: 17}
 		j.SyncState = &livekit.SyncState{Answer: audioSDP("answer", "a=inactive")}
 	})
@@ -72,8 +73,8 @@ func TestFirstRosterHasThoseWhoMayResume(t *testing.T) {
 func TestFirstRosterAwaitsOtherNodes(t *testing.T) {
 	for delay, want := range map[time.Duration][]string{300 * time.Millisecond: {"bob"}, 2 * peerSyncTimeout: nil} {
 		synctest.Test(t, func(t *testing.T) {
-			s := &testRoom{t: t}
-			s.room = New(&gossipNode{loneNode: loneNode{engine: simulatedEngine(t), refused: &s.faults}}, &meshpb.Room{
+			s, engine := &testRoom{t: t}, simulatedEngine(t, sim.New(1))
+			s.room = New(&gossipNode{loneNode: loneNode{engine: engine, refused: &s.faults}}, &meshpb.Room{
 				Name: "standup", Sid: "RM_1", Epoch: 1, Settings: new(meshpb.RoomSettings),
 				Serving: map[string]*meshpb.NodeList{"cayenne": {Nodes: []string{"cayenne"}}},
 			}, slog.New(slog.DiscardHandler))

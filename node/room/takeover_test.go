@@ -83,19 +83,21 @@ func TestSecondResumeBeforeSyncState(t *testing.T) {
 }
 
 // newSimulatedRoom is newTestRoom for a synctest bubble.
-func newSimulatedRoom(t *testing.T) *testRoom {
-	s := &testRoom{t: t}
+func newSimulatedRoom(t *testing.T) *testRoom { return newRoomOn(t, sim.New(1)) }
+
+func newRoomOn(t *testing.T, network *sim.Network) *testRoom {
+	s, engine := &testRoom{t: t}, simulatedEngine(t, network)
 	record := &meshpb.Room{Name: "standup", Sid: "RM_1", Epoch: 1, Settings: new(meshpb.RoomSettings)}
-	s.room = New(&loneNode{engine: simulatedEngine(t), refused: &s.faults}, record, slog.New(slog.DiscardHandler))
+	s.room = New(&loneNode{engine: engine, refused: &s.faults}, record, slog.New(slog.DiscardHandler))
 	t.Cleanup(func() { s.room.Close(livekit.DisconnectReason_ROOM_CLOSED, livekit.LeaveRequest_DISCONNECT) })
 	return s
 }
 
-func simulatedEngine(t *testing.T) *rtc.Engine {
-	network, log := sim.New(1), slog.New(slog.DiscardHandler)
+// simulatedEngine returns an engine at 10.0.0.1:7882. The network is closed when the test ends.
+func simulatedEngine(t *testing.T, network *sim.Network) *rtc.Engine {
 	t.Cleanup(func() { network.Close() })
 	udp, _ := network.Host("node", "", "10.0.0.1").ListenPacket("udp4", "10.0.0.1:7882")
-	engine, err := rtc.NewEngine(rtc.Config{UDP: udp, Log: log})
+	engine, err := rtc.NewEngine(rtc.Config{UDP: udp, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -106,7 +106,7 @@ type exchange struct{ request, response stun.Message }
 var exchanges = sync.Pool{New: func() any { return new(exchange) }}
 
 // answer authenticates and answers a check (RFC 8445 section 7.3). The password alone authenticates the client.
-// Its half of the username only counts after Session.Expect, because a check may precede the client's description.
+// The client's ufrag is compared only after Session.Expect, because a check may precede the client's description.
 func (r *Responder) answer(x *exchange, on Path) (accepted bool) {
 	in, out := &x.request, &x.response
 	user, _ := in.Get(stun.AttrUsername)
@@ -122,7 +122,7 @@ func (r *Responder) answer(x *exchange, on Path) (accepted bool) {
 		return false
 	}
 	if want := key.client.Load(); want != nil && *want != string(client) {
-		return true // an ICE restart that is not this session's, which is no abuse
+		return true // from an ICE restart towards another node: ignored, but not counted as refused
 	}
 	conflict := in.Contains(stun.AttrICEControlled) // a lite agent cannot take the controlling role (section 6.1.1)
 	c := check{id: in.TransactionID, nominates: in.Contains(stun.AttrUseCandidate)}
