@@ -3,8 +3,10 @@ package room
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"maille/node/auth"
 	"maille/node/room/data"
@@ -174,4 +176,63 @@ func TestOmittedDataTrackChannel(t *testing.T) {
 			t.Errorf("%s, %s: got %v, want %v", tt.sdk, tt.target, got, tt.want)
 		}
 	}
+}
+
+// Ann receives the first of Bob's tracks. Her request for the second was lost with her socket.
+func TestLostDataRequestIsRepeated(t *testing.T) {
+	for sdk, wantAlias := range map[livekit.ClientInfo_SDK]bool{
+		livekit.ClientInfo_PYTHON: true,
+		livekit.ClientInfo_SWIFT:  false,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSimulatedRoom(t)
+			sids := s.publishData("bob", 2)
+			ann := s.resumeAnn(sdk)
+			subscribe := func(sid string) {
+				u := &livekit.UpdateDataSubscription{
+					Updates: []*livekit.UpdateDataSubscription_Update{{TrackSid: sid, Subscribe: true}},
+				}
+				ann.requests <- &livekit.SignalRequest{
+					Message: &livekit.SignalRequest_UpdateDataSubscription{UpdateDataSubscription: u},
+				}
+			}
+			subscribe(sids[0])
+			time.Sleep(quirks.ResumeSettleTime - tickInterval)
+			if got := dataTrackHistory(ann, "bob"); len(got) != 1 {
+				t.Errorf("%v: Bob's tracks changed during the resume: %v", sdk, got)
+			}
+			time.Sleep(3 * quirks.ResumeSettleTime)
+			want := [][]string{sids}
+			if wantAlias {
+				want = append(want, []string{sids[0], sids[1] + ".alias"}, sids)
+			}
+			if got := dataTrackHistory(ann, "bob"); !slices.EqualFunc(got, want, slices.Equal) {
+				t.Errorf("%v: Bob's tracks were %v, want %v", sdk, got, want)
+			}
+			subscribe(sids[1] + ".alias")
+			subscribe(sids[1])
+			if got := s.sessionOf("ann").DataChoices; !maps.Equal(got, map[string]int64{sids[0]: 0, sids[1]: 0}) {
+				t.Errorf("%v: the token has %v, want only the real sids", sdk, got)
+			}
+		})
+	}
+}
+
+// dataTrackHistory returns the successive lists of a publisher's data track sids that a client has been sent.
+func dataTrackHistory(d *clientSocket, identity string) (lists [][]string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, m := range d.received {
+		for _, info := range m.GetUpdate().GetParticipants() {
+			if info.Identity != identity {
+				continue
+			}
+			var sids []string
+			for _, t := range info.DataTracks {
+				sids = append(sids, t.Sid)
+			}
+			lists = append(lists, sids)
+		}
+	}
+	return slices.CompactFunc(lists, slices.Equal)
 }

@@ -89,6 +89,8 @@ type Participant struct {
 	// moveDeferred is true while a migration waits for the client to finish the resume that started at resumedAt.
 	moveDeferred bool
 	resumedAt    time.Time
+	// dataRequestsUnsure is true from a resume until recoverDataRequests has run.
+	dataRequestsUnsure bool
 	// present is true once the client may be announced to other participants; see markPresent.
 	present bool
 	// reported is true once this node has added the session to the roster.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"maille/node/quality/connevent"
+	"maille/node/room/clientview"
 	"maille/node/room/liveness"
 	"maille/node/room/quirks"
 	"maille/node/signal"
@@ -114,6 +115,25 @@ func (p *Participant) resendState() {
 	p.sendMediaState()
 	p.publisher.Resumed()
 	p.data.Resumed()
+	p.dataRequestsUnsure = p.quirks.Has(quirks.LosesDataRequests)
+}
+
+// recoverDataRequests makes a client with quirks.LosesDataRequests repeat the requests that the node never got. It
+// waits until the resume is over: the application may be subscribing to the tracks that it has just learned of, and
+// that fails at the moment when one is renamed.
+func (p *Participant) recoverDataRequests() {
+	if !p.dataRequestsUnsure || p.conn == nil || p.room.env.Now().Sub(p.resumedAt) < quirks.ResumeSettleTime {
+		return
+	}
+	p.dataRequestsUnsure = false
+	view, viewer := p.room.participantView, p.list.viewer()
+	_, here := view.Everything(p.info, viewer)
+	others := slices.DeleteFunc(append(here, view.Expected(viewer)...), func(u clientview.Update) bool {
+		return u.Identity() == p.identity
+	})
+	renamed, original := clientview.WithDataTrackAliases(others, p.data.Alias)
+	p.sendUpdates(renamed)
+	p.sendUpdates(original)
 }
 
 func (p *Participant) sendMediaState() {

@@ -224,6 +224,7 @@ func (p *Participant) tick() {
 	p.forwards.check()
 	p.list.followWebinar()
 	p.list.endQuiet()
+	p.recoverDataRequests()
 	p.checkAttempt()
 	p.checkSilence()
 	p.observation.sendInitialPing()

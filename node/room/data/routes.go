@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"maille/node/room/disclosure"
@@ -82,7 +83,7 @@ const maxSubs = 4096
 // has changed.
 func (c *Client) Choose(u *livekit.UpdateDataSubscription) {
 	for _, w := range u.GetUpdates() {
-		if media.MayChoose(c.hub.node, c.choices, w.TrackSid) {
+		if !strings.HasSuffix(w.TrackSid, aliasSuffix) && media.MayChoose(c.hub.node, c.choices, w.TrackSid) {
 			c.choices[w.TrackSid] = choice{w.Subscribe, w.GetOptions().GetTargetFps()}
 		}
 	}

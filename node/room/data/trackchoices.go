@@ -15,6 +15,8 @@ const (
 	unsubscribed = -1
 	// tokenChoicesLimit keeps the choices within about 2 kB of the token, which is part of a URL.
 	tokenChoicesLimit = 64
+	// aliasSuffix marks the result of Alias. No real sid has a dot.
+	aliasSuffix = ".alias"
 )
 
 // Choices returns the subscriptions that differ from the client's default: the frame rate limit by sid, which is 0 for
@@ -52,6 +54,15 @@ func (c *Client) RestoreChoices(choices map[string]int64) {
 			c.choices[sid] = choice{subscribe: fps != unsubscribed, fps: uint32(max(fps, 0))}
 		}
 	}
+}
+
+// Alias returns a temporary sid for a track that the client does not receive, and otherwise sid itself. Choose ignores
+// requests for it. See quirks.LosesDataRequests.
+func (c *Client) Alias(sid string) string {
+	if c.subs[sid] != nil {
+		return sid
+	}
+	return sid + aliasSuffix
 }
 
 // trackSids returns the sids of the room's data tracks.

@@ -77,6 +77,11 @@ const (
 	// was in no update since the resume began, and aborts their streams and RPCs. Its first roster must therefore be
 	// complete, and include those who have yet to resume.
 	DropsUnlisted
+	// LosesDataRequests: the Rust core sends a request for a data track only once, however often the application asks,
+	// and also if it was lost with the socket. It repeats the request when the track's sid changes, which the
+	// application does not notice (from livekit-ffi 0.12.69; before, it sees a new track). After a resume, the node
+	// therefore renames the tracks that the client does not receive, and renames them back.
+	LosesDataRequests
 	// SyncAfterConnect: the Swift SDK sends its sync_state only while its subscriber transport is connected. After a node
 	// failure it may therefore need an offer first, so its token describes the m-lines that this offer must contain.
 	SyncAfterConnect
@@ -152,9 +157,10 @@ var table = []struct {
 	{BrokenH264, func(c *livekit.ClientInfo, _ bool) bool { return hasBrokenH264(c) }},
 	{IgnoresCloseFrame, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_ANDROID }},
 	{RejoinsOnLeave, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_FLUTTER }},
-	{RejoinsOnLeave | FragileResume | OmitsDataTrackChannel | DropsUnlisted, func(c *livekit.ClientInfo, _ bool) bool {
+	{RejoinsOnLeave | FragileResume | OmitsDataTrackChannel, func(c *livekit.ClientInfo, _ bool) bool {
 		return UsesRustCore(c)
 	}},
+	{DropsUnlisted | LosesDataRequests, func(c *livekit.ClientInfo, _ bool) bool { return UsesRustCore(c) }},
 	{SyncAfterConnect, func(c *livekit.ClientInfo, single bool) bool {
 		return !single && c.GetSdk() == livekit.ClientInfo_SWIFT
 	}},
