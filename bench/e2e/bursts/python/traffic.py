@@ -134,7 +134,7 @@ class Traffic:
         return request.payload
 
     async def follow(self, track: rtc.RemoteDataTrack) -> None:
-        """Subscribes again after a timeout, because the SDK does not repeat a request that was lost with its socket."""
+        """Keeps waiting after a timeout. A node of v1.3.0 does not recover a lost request, but the next rejoin does."""
         while True:
             try:
                 async for frame in track.subscribe():
