@@ -17,6 +17,7 @@ const pairs = identities.flatMap((from) => identities.filter((to) => to !== from
  *   "received" | "heard" | "notice"} kind
  * @property {string} [type] "frame", or one of RELIABLE_TYPES
  * @property {string} [item] the sender's identity, its run and a counter, separated by spaces
+ * @property {string} [run] of the receiver; an agent that was replaced can overlap with its successor
  * @property {string} [peer] the sender, or the participant who departed
  */
 
@@ -63,12 +64,14 @@ function disordered(events, severity) {
   // duplicates.
   const mayRepeat = (identity, at) => severity === "overlapping" &&
     ofKind(events, "reconnecting").some((event) => event.identity === identity && event.at < at);
-  return ofKind(events, "received").filter(({ type }) => type === "message").flatMap(({ identity, item, at }) => {
-    if (seen.has(key(identity, item)) && mayRepeat(identity, at)) return [];
-    seen.add(key(identity, item));
+  return ofKind(events, "received").filter(({ type }) => type === "message").flatMap((event) => {
+    const { identity, item, at } = event;
+    const receiver = key(identity, event.run);
+    if (seen.has(key(receiver, item)) && mayRepeat(identity, at)) return [];
+    seen.add(key(receiver, item));
     const [from, run, n] = item.split(" ");
-    const before = last.get(key(identity, from, run)) ?? -1;
-    last.set(key(identity, from, run), Math.max(before, Number(n)));
+    const before = last.get(key(receiver, from, run)) ?? -1;
+    last.set(key(receiver, from, run), Math.max(before, Number(n)));
     return Number(n) > before ? [] : [`${identity} received message ${n} of ${from} after ${before}`];
   });
 }

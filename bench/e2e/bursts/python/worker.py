@@ -2,10 +2,8 @@
 
 import math
 
-from livekit.agents import AgentServer, JobContext, JobExecutorType, JobRequest, cli
+from livekit.agents import AgentServer, JobContext, JobExecutorType, cli
 from traffic import Traffic
-
-IDENTITY = "agent"
 
 # A thread starts sooner than a process, and a busy machine must not refuse the job.
 server = AgentServer(
@@ -14,13 +12,9 @@ server = AgentServer(
 )
 
 
-async def accept(request: JobRequest) -> None:
-    await request.accept(identity=IDENTITY)
-
-
-@server.rtc_session(agent_name="bursts", on_request=accept)
+@server.rtc_session(agent_name="bursts")
 async def take_part(ctx: JobContext) -> None:
-    traffic = Traffic(ctx.room, ctx.job.room.name, IDENTITY)
+    traffic = Traffic(ctx.room, ctx.job.room.name, "agent")
     await ctx.connect()
     await traffic.run(microphone=True)
 
