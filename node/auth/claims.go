@@ -77,6 +77,8 @@ type Session struct {
 	// DataChoices holds its data track subscriptions (see data.Client.Choices). It is nil only in the tokens of v1.3.0
 	// and earlier.
 	DataChoices map[string]int64 `json:"dataChoices,omitzero"`
+	// VideoLimits holds the quality that it has requested for the videos that it receives, by track SID.
+	VideoLimits map[string]VideoLimit `json:"videoLimits,omitempty"`
 	// Layout describes the node's latest offer (see rtc.Peer.Layout), for clients that may need an offer from their next
 	// node before they send their state.
 	Layout string `json:"layout,omitempty"`
@@ -89,6 +91,9 @@ type Session struct {
 	// Agent is the participant's agent permission. Grants.Agent would also allow the holder to register a worker.
 	Agent bool `json:"agent,omitempty"`
 }
+
+// VideoLimit is the quality, width, height and fps of an UpdateTrackSettings. An array keeps the token short.
+type VideoLimit [4]uint32
 
 // Job identifies the job run for which an agent joins a room, as stored by package agent.
 type Job struct {

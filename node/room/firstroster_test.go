@@ -17,12 +17,15 @@ import (
 )
 
 // resumeAnn resumes Ann's session from another node, without waiting for the takeover.
-func (s *testRoom) resumeAnn(sdk livekit.ClientInfo_SDK) *clientSocket {
+func (s *testRoom) resumeAnn(sdk livekit.ClientInfo_SDK, change ...func(*signal.Join)) *clientSocket {
 	return s.join("ann", func(j *signal.Join) {
 		j.Reconnect, j.ParticipantSid, j.SinglePC = true, "PA_ann", true
 		j.Claims.Session = &auth.Session{Room: "RM_1", Sid: "PA_ann", Version: 1, DataChoices: map[string]int64{}}
 		j.Client = &livekit.ClientInfo{Sdk: sdk, Protocol: 17}
 		j.SyncState = &livekit.SyncState{Answer: audioSDP("answer", "a=inactive")}
+		for _, f := range change {
+			f(j)
+		}
 	})
 }
 

@@ -271,6 +271,7 @@ func (p *Participant) Current() *auth.Claims {
 	c.Session = &auth.Session{Room: p.room.Sid(), Sid: p.info.Sid, Version: p.info.Version, Joined: p.info.JoinedAtMs}
 	c.Session.Tracks, c.Session.Codecs = p.token.sessionTracks()
 	c.Session.DataTracks, c.Session.DataChoices = p.token.sessionDataTracks(), p.data.Choices()
+	c.Session.VideoLimits = p.subscriber.VideoLimits()
 	c.Session.Fence, c.Session.Origin, c.Session.History = p.joinedNS, p.history.Origin, changelog.ForToken(p.history)
 	c.Session.Layout, c.Session.Listed = p.token.layout, p.list.listing.Entries
 	c.Session.Regions, c.Session.Agent = p.room.regions(), p.claims.Permission().Agent //nolint:staticcheck // deprecated, but clients read it

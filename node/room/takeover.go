@@ -142,6 +142,7 @@ func (ss *Sessions) continueSession(p *Participant, c signal.Conn) bool {
 	p.present, p.takeover = true, &takeoverState{prior: prior, tracks: tracks, deadline: ss.env.Now().Add(takeoverTimeout)}
 	if s := p.claims.Session; s != nil && s.Sid == p.info.Sid {
 		p.takeover.codecs = s.Codecs
+		p.subscriber.RestoreVideoLimits(s.VideoLimits)
 		if p.quirks.Has(quirks.SyncAfterConnect) {
 			p.token.layout = s.Layout
 		}

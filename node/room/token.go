@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"maille/node/auth"
 	"maille/node/room/media"
 	"maille/proto/livekit"
 )
@@ -17,9 +18,10 @@ type sessionToken struct {
 	tracks []string // track sids in the latest token
 	codecs []byte   // track codecs in the latest token
 	layout string   // see auth.Session.Layout
-	// dataTracks and dataChoices are those of the latest token.
+	// dataTracks, dataChoices and videoLimits are those of the latest token.
 	dataTracks  []string
 	dataChoices map[string]int64
+	videoLimits map[string]auth.VideoLimit
 	// unchecked is true if a request, an event or an update may have changed the tracks since check ran.
 	unchecked bool
 }
@@ -59,14 +61,15 @@ func (st *sessionToken) sessionDataTracks() (sids []string) {
 	return sids
 }
 
-// check sends a new token if the client's tracks or data track subscriptions have changed since its latest one was
-// issued.
+// check sends a new token if the client's tracks, data track subscriptions or video limits have changed since its
+// latest one was issued.
 func (st *sessionToken) check() {
 	st.unchecked = false
 	sids, codecs := st.sessionTracks()
 	if !slices.Equal(sids, st.tracks) || !bytes.Equal(codecs, st.codecs) ||
 		!slices.Equal(st.sessionDataTracks(), st.dataTracks) ||
-		!maps.Equal(st.participant.data.Choices(), st.dataChoices) {
+		!maps.Equal(st.participant.data.Choices(), st.dataChoices) ||
+		!maps.Equal(st.participant.subscriber.VideoLimits(), st.videoLimits) {
 		st.refresh()
 	}
 }
@@ -75,6 +78,6 @@ func (st *sessionToken) refresh() {
 	p := st.participant
 	c := p.Current()
 	st.tracks, st.codecs = c.Session.Tracks, c.Session.Codecs
-	st.dataTracks, st.dataChoices = c.Session.DataTracks, c.Session.DataChoices
+	st.dataTracks, st.dataChoices, st.videoLimits = c.Session.DataTracks, c.Session.DataChoices, c.Session.VideoLimits
 	p.write(&livekit.SignalResponse{Message: &livekit.SignalResponse_RefreshToken{RefreshToken: p.room.env.Token(c)}})
 }

@@ -153,6 +153,8 @@ async function silentStreams(ctx) {
     return sent.some((s) => s.source === "screen_share" && s.active === false) || sent;
   });
 
+  // The subscribers finish their resume first, and then do not repeat their requests for the low layer.
+  await publisher.do(5, (client) => void (client.room.options.reconnectPolicy.nextRetryDelayInMs = () => 1500));
   await failover(ctx, served, screens, (height) => height < 720);
   for (const { subscriber } of cameras) {
     await until(`${subscriber.name} knows that the camera is muted`, 5, async () => (await subscriber.received())["publisher/camera"]?.muted);

@@ -103,6 +103,10 @@ const (
 	// DepartureBySid: livekit-client accepts a departure that names only a sid. Its token therefore lists the sids that it
 	// knows; see clientview.Listing.
 	DepartureBySid
+	// ForgetsVideoLimits: when its resume ends, livekit-client repeats its settings only for the tracks that it is
+	// receiving, so not for those of a publisher who resumes later. Its token therefore carries them. With adaptive
+	// stream it sends them again once it displays the track.
+	ForgetsVideoLimits
 	// SyncStreams: the built-in page finds tracks by their m-lines, so it gets lip sync whatever the room's sync_streams.
 	SyncStreams
 	// DataReceipts: the built-in page shows a chat message as sent only once the node has acknowledged it.
@@ -142,7 +146,9 @@ var table = []struct {
 	}},
 	{AV1OneLayerWithoutDescriptor, func(c *livekit.ClientInfo, single bool) bool { return single && isFirefox(c) }},
 	{OneOffer, func(c *livekit.ClientInfo, single bool) bool { return single && c.GetOtherSdks() == ViaHTTP }},
-	{QuietAfterRejoin, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS && !isPage(c) }},
+	{QuietAfterRejoin | ForgetsVideoLimits, func(c *livekit.ClientInfo, _ bool) bool {
+		return c.GetSdk() == livekit.ClientInfo_JS && !isPage(c)
+	}},
 	{SyncStreams | DataReceipts | OffersOnRequest | StopsScreenOnMove, func(c *livekit.ClientInfo, _ bool) bool {
 		return isPage(c)
 	}},

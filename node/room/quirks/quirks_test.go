@@ -8,7 +8,7 @@ import (
 )
 
 func TestQuirks(t *testing.T) {
-	web := QuietAfterRejoin | ShortResend | DepartureBySid | IgnoresFirstLeave
+	web := QuietAfterRejoin | ForgetsVideoLimits | ShortResend | DepartureBySid | IgnoresFirstLeave
 	webKit := FreshSections | NoAV1
 	old := StreamIsTrack | KnowsSids | AnswersAreFailures
 	const rust = RejoinsOnLeave | FragileResume | OmitsDataTrackChannel | DropsUnlisted | LosesDataRequests
