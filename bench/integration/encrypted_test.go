@@ -109,10 +109,12 @@ func TestKeyMessagesPassWhileTheChatIsOff(t *testing.T) {
 		ben := c.visit("brest", "Ben", m.GuestLink).entersEncrypted(nil)
 		for route, guest := range map[string]*visitor{"hold": ann, "remove": ben} {
 			removedAt.Store(nil)
-			start := time.Now()
-			host.act(route, object{"identity": guest.ownIdentity})
-			if at := removedAt.Load(); at == nil || at.Sub(start) > 200*time.Millisecond {
-				t.Errorf("%s at %v is reported as a removal at %v", route, start, at)
+			// The request's own duration varies with Raft's timers, so the limit counts from its end.
+			host.expect("", "POST "+route, object{"identity": guest.ownIdentity})
+			done := time.Now()
+			time.Sleep(propagation)
+			if at := removedAt.Load(); at == nil || at.Sub(done) > 50*time.Millisecond {
+				t.Errorf("%s ended at %v, and is reported as a removal at %v", route, done, at)
 			}
 		}
 	})
