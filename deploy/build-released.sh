@@ -4,7 +4,7 @@
 set -eu
 output=$(realpath -m "$1")
 cd "$(dirname "$0")/.."
-released=${2:-cf556a85}
+released=${2:-285643ef}
 
 source=$(mktemp -d)
 trap 'rm -rf "$source"' EXIT

@@ -7,7 +7,7 @@
 #   make install-test
 set -euo pipefail
 cd "$(dirname "$0")/.."
-released=cf556a85
+released=285643ef
 debian=${XDG_CACHE_HOME:-$HOME/.cache}/maille/debian
 
 if [ "${1:-}" != inside ]; then
@@ -128,7 +128,7 @@ obey() { # obey COMMAND: types it, and as long as it fails, first what its messa
 serving() { # until all three serve people
 	local status
 	for _ in $(seq 60); do
-		status=$(ssh root@lyon-1 maille status 2>&1 || true) # also run with the released version, which lacks --restart-safe
+		status=$(ssh root@lyon-1 maille status 2>&1 || true)
 		if grep -q '^restart: safe,' <<<"$status" && [ "$(grep -c serving <<<"$status")" = 3 ]; then
 			printf '%s\n' "$status"
 			return

@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,8 +24,8 @@ type council struct {
 	pass         string // the host's
 }
 
-// startCouncil skips the test unless the older release has one table of the store, and lacks another.
-func startCouncil(t *testing.T, has, lacks string) *council {
+// startCouncil skips the test unless the older release has one table of the store, and lacks the others.
+func startCouncil(t *testing.T, has string, lacks ...string) *council {
 	if *olderBinary == "" || *newerBinary == "" {
 		t.Skip("needs -older and -newer; run make upgrade-test")
 	}
@@ -32,7 +33,8 @@ func startCouncil(t *testing.T, has, lacks string) *council {
 	c := &council{t: t, older: release{"older", *olderBinary, env}, newer: release{"newer", *newerBinary, env}}
 	binary, err := os.ReadFile(c.older.binary)
 	must(t, err)
-	if !bytes.Contains(binary, []byte(has)) || bytes.Contains(binary, []byte(lacks)) {
+	contains := func(name string) bool { return bytes.Contains(binary, []byte(name)) }
+	if !contains(has) || slices.ContainsFunc(lacks, contains) {
 		t.Skipf("needs an older release that has %s, but not %s", has, lacks)
 	}
 	webhooks := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
@@ -82,9 +84,28 @@ func (c *council) expect(request, body, want string) {
 }
 
 const (
-	quickPoll = `{"id": "p", "kind": "quick", "question": "When?", "choices": ["Now", "Later"]}`
-	nonce     = `"nonce": "a nonce of twenty characters"`
+	quickPoll  = `{"id": "p", "kind": "quick", "question": "When?", "choices": ["Now", "Later"]}`
+	nonce      = `"nonce": "a nonce of twenty characters"`
+	bothInRoom = `{"notes": [{"member": 1, "in_room": true}, {"member": 2, "in_room": true}]}`
 )
+
+// A sitting starts beside the older release, which closes its vote after a rollback.
+func TestSittingContinuesThroughUpgradeAndRollback(t *testing.T) {
+	c := startCouncil(t, "KnowsEncryption")
+	must(t, c.nodes[0].admin(new(adminpb.Meeting), "meeting", "create", "--encrypted"))
+	c.expect("POST council/members", `{"list": "Ann\nBob"}`, `"saved":true`)
+	c.expect("POST council/sitting", bothInRoom, "204 ")
+	c.expect("POST polls", `{"id": "v", "kind": "roll_call", "question": "Adopt?"}`, "204 ")
+	c.expect("POST polls/v/open", `{"members": true}`, "204 ")
+	c.expect("POST polls/v/record", `{"ballots": [{"number": 1, "choice": 0}], `+nonce+`}`, "200 ")
+
+	c.finishUpgrade()
+	c.expect("POST polls/v/record", `{"ballots": [{"number": 2, "choice": 0}], `+nonce+`}`, "200 ")
+	c.restart(c.older)
+	c.expect("POST polls/v/close", "{}", "204 ")
+	c.restart(c.newer)
+	c.expect("GET polls/v", "", `"counts":[2,0,0],"electorate":2,"outcome":"adopted"`)
+}
 
 // Groups and polls are refused until the last node is upgraded, and a stored result survives a rollback.
 func TestGroupsAndPollsNeedAllNodesUpgraded(t *testing.T) {
@@ -117,8 +138,7 @@ func TestCouncilsNeedAllNodesUpgraded(t *testing.T) {
 
 	c.finishUpgrade()
 	c.expect("POST council/members", members, `"saved":true`)
-	const inRoom = `{"notes": [{"member": 1, "in_room": true}, {"member": 2, "in_room": true}]}`
-	c.expect("POST council/sitting", inRoom, "204 ")
+	c.expect("POST council/sitting", bothInRoom, "204 ")
 	c.expect("POST polls", `{"id": "v", "kind": "roll_call", "question": "Adopt?"}`, "204 ")
 	c.expect("POST polls/v/open", `{"members": true}`, "204 ")
 	c.expect("POST polls/v/record", `{"ballots": [{"number": 1, "choice": 0}], `+nonce+`}`, "200 ")

@@ -8,7 +8,6 @@ import { all } from "../network/deployment.mjs";
 import { actions } from "./actions.mjs";
 import { faults } from "./faults.mjs";
 import { rosterEntry } from "./page/roster.mjs";
-import { TYPES } from "./programcheck.mjs";
 import { Programs } from "./programs.mjs";
 import { IDENTITIES, REGIONS } from "./schedule.mjs";
 
@@ -98,9 +97,7 @@ export class Burst {
     if (!rolling) return void await all(steps.map(run));
     for (const step of steps) {
       await faults[step.op](this, step);
-      // A node of v1.3.0 can lose a data track subscription until it is drained. The final check includes frames.
-      const types = step.op === "upgrade" ? TYPES.filter((type) => type !== "frame") : TYPES;
-      await all([this.rig.healthy(), this.#connected(), this.programs.flowing(types)]);
+      await all([this.rig.healthy(), this.#connected(), this.programs.flowing()]);
     }
   }
 

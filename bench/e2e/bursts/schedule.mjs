@@ -13,10 +13,9 @@ export const PROGRAMS = {
 
 /** With this seed, the nodes start on the last release. */
 export const UPGRADE_SEED = 1;
-// The first seeds apply one fault to each node in turn. v1.3.0 makes the Python SDK rejoin when it drains, so the
-// upgrade is checked like overlapping faults.
+// The first seeds apply one fault to each node in turn.
 const ROLLING = {
-  [UPGRADE_SEED]: { op: "upgrade", severity: "overlapping" },
+  [UPGRADE_SEED]: { op: "upgrade", severity: "orderly" },
   2: { op: "drain", severity: "orderly" },
   3: { op: "kill", severity: "crash" },
   4: { op: "restart", severity: "orderly" },

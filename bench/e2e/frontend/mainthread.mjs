@@ -19,6 +19,8 @@ const MIN_VIDEOS = 12;
 /** It holds 16 tiles beside a panel. */
 const VIEWPORT = { width: 1600, height: 900 };
 const CPU_SLOWDOWN = 4;
+/** A multiple of the older release's time. Two equal pages can differ by 10%. */
+const TIME_LIMIT = 1.1;
 /** In ms. A measurement covers a whole number of the speaking turns in crowd.yaml. */
 const CHAT_INTERVAL = 250, SETTLE_TIME = 1000, MEASUREMENT_TIME = 8000;
 /** For each panel and visit. The interval, in ms, is no multiple of the chat's, so clicks meet all of its phases. */
@@ -186,7 +188,8 @@ function compareThread(ctx, panel) {
     return { total, tasks };
   });
   for (const key of ["total", "tasks"]) {
-    assert(current[key] <= older[key], `${key}: ${current[key].toFixed(0)} ms/s, against ${older[key].toFixed(0)}`);
+    assert(current[key] <= TIME_LIMIT * older[key],
+      `${key}: ${current[key].toFixed(0)} ms/s, against ${older[key].toFixed(0)}`);
   }
 }
 

@@ -75,13 +75,12 @@ async function meet(ctx, pathOf, releases) {
 const roomPath = (ctx, name = "visitor") =>
   `/#${new URLSearchParams({ room: ctx.room, token: token(ctx.room, name, {}, ctx.deployment.served.key) })}`;
 
-/** Compares every file that the older release's HTML names, and the files of v1.3.0 that it asks for without a hash. */
+/** Compares every file that the older release's HTML names. */
 async function compareFiles(ctx) {
   const { older, current } = ctx.deployment.served.nodes;
   const text = async (url) => (await fetch(url, { headers: { accept: "text/html" } })).text();
   for (const [port, path] of [["http", "/r/room"], ["http", "/m/"], ["admin", "/"]]) {
     const urls = (await text(older[port] + path)).match(/(?<="|&#34;)\/(m\/assets|assets|console)\/[^"&]+/g);
-    if (urls.includes("/assets/app.js")) urls.push("/assets/texts/fr.json", "/assets/floating.css");
     for (const url of urls) {
       assert(await text(current[port] + url) === await text(older[port] + url), `the releases differ in ${url}`);
     }

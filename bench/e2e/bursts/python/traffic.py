@@ -139,17 +139,8 @@ class Traffic:
         return request.payload
 
     async def follow(self, track: rtc.RemoteDataTrack) -> None:
-        """Keeps waiting after a timeout. A node of v1.3.0 does not recover a lost request, but the next rejoin does."""
-        while True:
-            try:
-                async for frame in track.subscribe():
-                    self.received("frame", frame.payload.decode().rstrip())
-            except rtc.SubscribeDataTrackError as error:
-                if "timed-out" not in str(error):
-                    raise
-                self.record("failed", type="subscription", error=str(error))
-            else:
-                return
+        async for frame in track.subscribe():
+            self.received("frame", frame.payload.decode().rstrip())
 
     async def hum(self) -> None:
         source = rtc.AudioSource(SAMPLE_RATE, 1)
