@@ -21,6 +21,9 @@ var defaultSTUN = []string{"global.stun.twilio.com:3478", "stun.l.google.com:193
 // stunPort is the default port of STUN (RFC 8489 section 18.6).
 const stunPort = "3478"
 
+// internalAddressLimit keeps the bridges of a container host from exceeding the limit of advertise_extra.
+const internalAddressLimit = 4
+
 var loopback = netip.MustParseAddr("127.0.0.1")
 
 // mediaPort chooses a port that the firewall already allows.
@@ -89,6 +92,29 @@ func (t *translation) advertise() {
 		if extra := slices.DeleteFunc(ips, func(a netip.Addr) bool { return a == ip || !a.IsGlobalUnicast() }); len(extra) > 0 {
 			t.set("advertise_extra", extra, nodeIP)
 		}
+	}
+}
+
+// internalAddresses only has an effect if the advertised address replaces the machine's. Clients always get the bind
+// address.
+func (t *translation) internalAddresses() {
+	const key = "rtc.advertise_internal_ip"
+	c := &t.Config
+	if !t.flag(key) || c.Bind != "" || c.Advertise == "" && c.AdvertiseSTUN == nil {
+		return
+	}
+	extra := slices.Clone(c.AdvertiseExtra)
+	for _, a := range t.Addresses {
+		if ip := a.IP.String(); a.IP.Is4() && a.IP.IsPrivate() && ip != c.Advertise && !slices.Contains(extra, ip) {
+			extra = append(extra, ip)
+		}
+	}
+	if len(extra) > internalAddressLimit {
+		extra = extra[:internalAddressLimit]
+		t.note(Attention, fmt.Sprintf("clients only get %v of the private addresses; choose others with --advertise-extra", extra), key)
+	}
+	if len(extra) > 0 {
+		t.set("advertise_extra", extra, key)
 	}
 }
 

@@ -1,18 +1,23 @@
 package migrate
 
 var (
-	server = newTable(serverProgram, accessRules, networkRules, turnRules, roomRules, operationRules)
+	server = newTable(serverProgram, accessRules, networkRules, turnRules, roomRules, builtInRules(), operationRules)
 	// tables starts with the server, because the services' rules depend on its addresses.
 	tables = []*table{server, egress, sip, ingress}
 )
 
 const (
-	serverProgram = "server"
-	tuningText    = "tunes LiveKit's implementation"
+	serverProgram  = "server"
+	tuningText     = "tunes LiveKit's implementation"
+	noUDPInputText = "a URL input cannot be a `udp://` URL; use SRT"
 )
 
 var accessRules = []rule{
 	{"keys[] key_file", Translated, "`keys`. The key file takes precedence.", (*translation).keys},
+	{
+		in("token_revocation", "enabled? ttl"), Unnecessary,
+		"`RemoveParticipant` always revokes tokens until they expire, but a change of permissions does not, so `enabled: true` is refused", (*translation).tokenRevocation,
+	},
 }
 
 var networkRules = []rule{
@@ -34,7 +39,11 @@ var networkRules = []rule{
 		"rtc.external_ip_only?", Unnecessary,
 		"clients only get the advertised addresses, unless `bind` is set", (*translation).externalOnly,
 	},
-	{"rtc.advertise_internal_ip?", Unsupported, "to give clients the internal address too, add it to `advertise_extra`", nil},
+	{"rtc.advertise_internal_ip?", Translated, "`advertise_extra`: the machine's private IPv4 addresses", (*translation).internalAddresses},
+	{"rtc.require_ipv4?", Unnecessary, "STUN servers are asked over IPv4, unless `bind` is an IPv6 address", nil},
+	{in("webtransport", "port tls_cert_file tls_key_file"), Unsupported, "clients and agent workers connect by WebSocket", nil},
+	{"rtc.enable_warp?", Unsupported, "ICE, DTLS and SCTP each have their own handshake", nil},
+	{in("rtc.flexfec", "upstream_enabled? downstream_enabled?"), Unsupported, "FlexFEC is not negotiated; lost video packets are retransmitted", nil},
 	{
 		"bind_addresses[] development?", Translated,
 		"`signal_bind`, and the development key if `development` is set without keys. See [Development mode](#development-mode).", (*translation).signalAddresses,
@@ -50,7 +59,9 @@ var networkRules = []rule{
 			reconnect_on_subscription_error? reconnect_on_data_channel_error? data_channel_max_buffered_amount
 			datachannel_slow_threshold datachannel_lossy_target_latency datachannel_data_track_target_latency
 			forward_stats.summary_interval forward_stats.report_interval forward_stats.report_window
-			enable_rtp_stream_restart_detection?`), Unnecessary, tuningText, nil,
+			enable_rtp_stream_restart_detection? external_ip_retries external_ip_retry_interval external_ip_stun_timeout
+			external_ip_validation_timeout rtx_budget.audio.max_ratio rtx_budget.audio.burst_bytes rtx_budget.video.max_ratio
+			rtx_budget.video.burst_bytes`), Unnecessary, tuningText, nil,
 	},
 	{
 		in("rtc.congestion_control", `enabled? allow_pause? use_send_side_bwe_interceptor? use_send_side_bwe?
@@ -69,7 +80,11 @@ var turnRules = []rule{
 		"`turn.*`, if TURN is enabled. An address other than `bind` is refused.", (*translation).turn,
 	},
 	{
-		in("turn", "relay_range_start relay_range_end allow_restricted_peer_cidrs[] deny_peer_cidrs[] ttl_seconds"), Unnecessary,
+		in("turn", "proxy_protocol? proxy_protocol_trusted_cidrs[]"), Translated,
+		"`proxy_protocol: turn.tls_port` and `trusted_proxies`", (*translation).turnProxyProtocol,
+	},
+	{
+		in("turn", "relay_range_start relay_range_end allow_restricted_peer_cidrs[] deny_peer_cidrs[] per_allocation_permission_limit ttl_seconds"), Unnecessary,
 		"the TURN server relays only to the media ports of this node and of nodes with the same `https.domain`, so it needs no relay port range", nil,
 	},
 }
@@ -87,6 +102,7 @@ var roomRules = []rule{
 		"`room.min_playout_delay_ms` and `room.max_playout_delay_ms`", (*translation).playoutDelay,
 	},
 	{"room.sync_streams?", Unsupported, "set `sync_streams` in CreateRoom or in a room preset", nil},
+	{"room.enable_full_room_in_webhooks?", Unsupported, "track events carry only the room's name and SID; call ListRooms for the rest", nil},
 	sameNumbers(in("limit", `num_tracks bytes_per_sec subscription_limit_video subscription_limit_audio max_metadata_size
 		max_attributes_size max_room_name_length max_participant_identity_length max_participant_name_length
 		max_data_blob_key_length max_data_blobs_size max_data_track_custom_encoding_length`),
@@ -105,9 +121,12 @@ var roomRules = []rule{
 	},
 	{"agents.enable_user_data_redaction?", refused, "agents are not told to redact user data; configure that in the agent", nil},
 	{"agents.enable_user_data_recording?", Unsupported, "agents are not told to record their sessions; configure that in the agent", nil},
+	{"agents.endpoints.disabled?", Unnecessary, "the node never serves HTTP endpoints of agents", nil},
+	{in("agents.endpoints", "max_streams max_tunnels tunnel_drain_timeout"), Unsupported, "the node serves no HTTP endpoints of agents", nil},
 	{
 		in("room", "create_room_timeout create_room_attempts update_batch_target_size") +
-			in("video", "dynacast_pause_delay codec_regression_threshold stream_tracker_manager[]") + "agents.target_load",
+			in("video", "dynacast_pause_delay codec_regression_threshold stream_tracker_manager[]") +
+			"agents.target_load limit.subscribe_pace_shadow_rates[]",
 		Unnecessary, tuningText, nil,
 	},
 }
@@ -125,9 +144,14 @@ var operationRules = []rule{
 		in("webhook", "urls[] filter_params.include_events[] filter_params.exclude_events[]"), Translated,
 		"`webhook.urls` and `webhook.events`", (*translation).webhooks,
 	},
+	{
+		in("webhook", "block_private_addresses? blocked_cidrs[] allowed_cidrs[]"), Translated,
+		denyText + ", and `destinations.allow`", (*translation).webhookDestinations,
+	},
+	{"ingress.enable_udp_url_pull?", Unsupported, noUDPInputText, nil},
 	{in("ingress", "rtmp_base_url whip_base_url"), Translated, "the same keys", (*translation).ingressURLs},
 	{
-		"prometheus_port prometheus.port", Unsupported,
+		"prometheus_port prometheus.port prometheus.room_exclude_regex", Unsupported,
 		"metrics have other names and are served at `/metrics` on the `admin` address; to scrape them from another machine, set `metrics`", nil,
 	},
 	{
@@ -146,11 +170,12 @@ var operationRules = []rule{
 		in("node_selector", "kind sort_by algorithm cpu_load_limit sysload_limit regions[]"), Unnecessary,
 		"participants go to the nearest node that has capacity, and an overloaded node refuses new ones (`capacity.overload`)", nil,
 	},
+	{"signal_relay.wait_on_shutdown?", Unnecessary, "a stopping node moves its clients to other nodes", nil},
 	{
 		in("signal_relay", "retry_timeout min_retry_interval max_retry_interval stream_buffer_size connect_attempts") +
-			in("psrpc", "max_attempts timeout backoff buffer_size") +
+			in("psrpc", "max_attempts timeout backoff buffer_size compression.quality compression.threshold compression.max_decompressed_size") +
 			in("api", "execution_timeout check_interval max_check_interval enable_psrpc_for_get_list_participants?") +
-			in("node_stats", "stats_update_interval stats_rate_measurement_intervals[] stats_max_delay") +
+			in("node_stats", "stats_update_interval stats_rate_measurement_intervals[] stats_max_delay host_cpu?") +
 			in("webhook", "url_notifier.num_workers url_notifier.queue_size resource_url_notifier.max_age resource_url_notifier.max_depth") +
 			in("metric", "timestamper_config[] collector[] reporter[]") + "sip",
 		Unnecessary, tuningText, nil,

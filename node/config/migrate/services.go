@@ -11,7 +11,7 @@ import (
 
 // serviceRules applies to all of LiveKit's services.
 var serviceRules = []rule{{
-	`api_key api_secret ws_url redis[] logging[] log_level health_port prometheus_port debug_handler_port cluster_id`,
+	`api_key api_secret ws_url redis[] psrpc[] logging[] log_level health_port prometheus_port debug_handler_port cluster_id nodeid`,
 	Unnecessary, "the service is built into the node", nil,
 }}
 
@@ -22,11 +22,12 @@ var egress = newTable("egress", serviceRules, storageRules, []rule{
 	},
 	{"session_limits.file_output_max_size", refused, "recordings are limited by duration, with `record.longest_s`", nil},
 	{"backup[] backup_storage[]", Unsupported, "during a storage outage, an upload is retried for 7 days, and the recording stays on disk meanwhile", nil},
+	denyingInternal("block_private_storage_addresses? block_private_stream_addresses?"),
 	{"template_base", Unsupported, "layouts are composed without a browser, so web templates do not work", nil},
 	{"cpu_cost[]", Unnecessary, "the node measures its load; see `capacity.encoders` and `capacity.memory_mb`", nil},
-	{"insecure? enable_chrome_sandbox? chrome_flags[] template_port pulse_sink_reap_grace_sec", Unnecessary, "recordings use no browser", nil},
+	{"insecure? enable_chrome_sandbox? chrome_flags[] template_port enable_template_sdk? pulse_sink_reap_grace_sec", Unnecessary, "recordings use no browser", nil},
 	{
-		`max_upload_queue io_create_timeout io_update_timeout io_selection_timeout io_workers debug[] latency[]
+		`max_upload_queue io_create_timeout io_update_timeout io_update_retry_deadline io_selection_timeout io_workers debug[] latency[]
 		latency_overrides[] video_encoder_threads enable_one_shot_sender_report_sync? enable_sync_engine?
 		audio_tempo_controller[] test_overrides[]`, Unnecessary, tuningText, nil,
 	},
@@ -42,13 +43,14 @@ var sip = newTable("SIP", serviceRules, []rule{
 	{"tls.min_version", Unnecessary, "the minimum is TLS 1.2, and `tls1.3` is refused", (*translation).sipTLSVersion},
 	{in("tls", "max_version cipher_suites[]"), refused, "SIP uses Go's default TLS versions and cipher suites", nil},
 	{"codecs[]", Unsupported, "disabling a SIP codec for the whole node is refused; set `media.codecs` and `media.only_listed_codecs` on a trunk instead", (*translation).sipCodecs},
+	{"allow_private_destinations?", Translated, "if `false`, " + denyText, (*translation).sipDestinations},
 	{"sip_trunk_ids[]", refused, "every node with a SIP port serves all trunks", nil},
 	{
 		"use_external_ip? nat_1_to_1_ip media_use_external_ip? media_nat_1_to_1_ip local_net sip_hostname", Unsupported,
 		"SIP and its media use the node's `advertise` address", nil,
 	},
 	{
-		"outbound_route_headers[] add_record_route? audio_dtmf? tcp[] tls.key_log tls.alpn[] jaeger_url", Unsupported,
+		"outbound_route_headers[] add_record_route? audio_dtmf? tcp[] tls.key_log tls.alpn[] tls.warn_only? jaeger_url", Unsupported,
 		"there is no equivalent", nil,
 	},
 	{"hide_inbound_port?", Unnecessary, "sources that no trunk allows get no response; a trunk with only a password allows all over TCP and TLS", nil},
@@ -62,9 +64,12 @@ var sip = newTable("SIP", serviceRules, []rule{
 var ingress = newTable("ingress", serviceRules, []rule{
 	{"rtmp_port", Translated, "`ingress.rtmp_port`", (*translation).rtmpPort},
 	{"whip_port", Unnecessary, "WHIP uses the signalling port, so -1 is refused", (*translation).whipPort},
+	denyingInternal("block_internal_srt_pull?"),
+	{"url_pull_proxy", refused, "URL inputs connect directly; restrict them with `destinations.allow` and `destinations.deny`", nil},
+	{"enable_udp_url_pull? multicast_interface", Unsupported, noUDPInputText, nil},
 	{"rtc_config[]", Unsupported, "WHIP uses the media ports, addresses and filters of the server's configuration", nil},
 	{
-		"http_relay_port development? whip_proxy_enabled? cpu_cost[] enable_stream_latency_reduction? service_name node_id",
+		"http_relay_port development? whip_proxy_enabled? cpu_cost[] enable_stream_latency_reduction? service_name node_id psrpc_skip_claim?",
 		Unnecessary, tuningText, nil,
 	},
 })
@@ -115,7 +120,7 @@ func (t *translation) sipTLS() {
 		Cert string `yaml:"cert_file"`
 		Key  string `yaml:"key_file"`
 	}
-	if t.decode(key, &certs, "a list of entries with cert_file and key_file"); len(certs) == 0 {
+	if t.decodeEntries(key, &certs, "a list of entries with cert_file and key_file"); len(certs) == 0 {
 		return
 	}
 	t.sipPort("sip.tls_port", "tls.port", "tls.port_listen", defaultSIPTLSPort)

@@ -53,7 +53,7 @@ func (t *translation) codecs() {
 		Mime string
 		Fmtp string `yaml:"fmtp_line"`
 	}
-	t.decode(key, &codecs, "a list of entries such as {mime: video/vp8}")
+	t.decodeEntries(key, &codecs, "a list of entries such as {mime: video/vp8}")
 	if !t.has(key) || t.reported[key] {
 		return
 	}

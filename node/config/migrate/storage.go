@@ -11,13 +11,15 @@ var storageRules = []rule{
 	},
 	{inStorage("s3.session_token"), Unsupported, "pass temporary credentials in the AWS variables, or set `record.s3.role`", nil},
 	{
-		inStorage("s3.assume_role_arn s3.assume_role_external_id") + "s3_assume_role_key s3_assume_role_secret s3_assume_role_arn s3_assume_role_external_id",
+		inStorage("s3.assume_role_arn s3.assume_role_external_id") + "s3_assume_role_key s3_assume_role_secret s3_assume_role_arn s3_assume_role_external_id s3_assume_role_endpoint " +
+			"s3_allow_request_assume_role_arn? s3_allow_request_assume_role_external_id?",
 		Unsupported, "the node assumes no further role; give the permissions to its own, and set `record.s3.role`", nil,
 	},
 	{inStorage(in("s3", "metadata[] tagging content_disposition")), Unsupported, "set these in each request", nil},
+	{inStorage("s3.block_private_addresses?"), refused, "the node connects to any address of `record.s3.endpoint`", nil},
 	{inStorage("s3.proxy_config[]"), Unsupported, "uploads use the node's `HTTPS_PROXY`", nil},
 	{inStorage("generate_presigned_url?"), Unsupported, "locations are plain object URLs", nil},
-	{inStorage("azure[] gcp[] alioss[]"), Unsupported, "use the provider's S3-compatible endpoint in `record.s3`, or else files are written to `record.dir`", nil},
+	{inStorage("azure[] gcp[] alioss[] oci[]"), Unsupported, "use the provider's S3-compatible endpoint in `record.s3`, or else files are written to `record.dir`", nil},
 	{inStorage(in("s3", "max_retries max_retry_delay min_retry_delay aws_log_level")), Unnecessary, tuningText, nil},
 	{"disallow_local_storage?", Unnecessary, "with `record.s3.bucket`, files stay on disk only until they are uploaded; without a bucket, this key is refused", (*translation).localStorage},
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"maille/node/config"
+	"maille/node/limits/destination"
 )
 
 const secret = "0123456789abcdef0123456789abcdef"
@@ -23,7 +24,7 @@ func input(parts ...string) Input {
 		in.Addresses = append(in.Addresses, Address{a[0], netip.MustParseAddr(a[1])})
 	}
 	in.ReadFile = func(path string) ([]byte, error) {
-		text, found := map[string]string{"/srv/keys.yaml": "filed: " + secret, "/srv/turn": "shared\n", "/srv/empty": ""}[path]
+		text, found := map[string]string{"/srv/keys.yaml": "filed: " + secret, "/srv/turn": "shared\n", "/srv/empty": "", "/srv/login": "{username: u, credential: c}"}[path]
 		if !found {
 			return nil, fs.ErrPermission
 		}
@@ -78,6 +79,12 @@ var translations = map[string]struct {
 	"TURN off":              {[]string{"turn: {enabled: false, udp_port: 443, bind_addresses: [10.0.0.5]}"}, ""},
 	"TURN":                  {[]string{"turn: {enabled: true, udp_port: 3478, tls_port: 443, domain: t.example, cert_file: c}", "$LIVEKIT_TURN_KEY=/k"}, "turn: {udp_port: 3478, tls_port: 443, domain: t.example, cert: /srv/c, key: /k}"},
 	"TURN servers":          {[]string{"rtc: {turn_servers: [{host: a, port: 443, protocol: tls, secret_file: turn, ttl: 60}, {host: b, protocol: udp, username: u, credential: c}]}"}, "ice_servers: [{urls: 'turns:a:443?transport=tcp', secret: shared, ttl_s: 60}, {urls: 'turn:b:3478?transport=udp', username: u, credential: c}]"},
+	"TURN credentials file": {[]string{"rtc: {turn_servers: [{host: a, credentials_file: login}, {host: b, credentials_file: none, username: v, credential: d}]}"}, "ice_servers: [{urls: 'turn:a:3478?transport=tcp', username: u, credential: c}, {urls: 'turn:b:3478?transport=tcp', username: v, credential: d}]"},
+	"TURN behind a proxy":   {[]string{"turn: {enabled: true, tls_port: 5349, external_tls: true, domain: t.example, proxy_protocol: true}"}, "{turn: {tls_port: 5349, external_tls: true, domain: t.example}, proxy_protocol: turn.tls_port, trusted_proxies: [127.0.0.0/8, '::1']}"},
+	"internal addresses":    {[]string{"rtc: {node_ip: 127.0.0.1, advertise_internal_ip: true}"}, "{advertise: 127.0.0.1, advertise_extra: [172.17.0.1, 10.0.0.5]}"},
+	"built-in limits":       {[]string{"limit: {max_agent_dispatches_per_room: 0, max_data_tracks_per_participant: 32, max_api_request_body_size: 1e9}"}, ""},
+	"webhook destinations":  {[]string{"webhook: {blocked_cidrs: [10.0.0.0/8], allowed_cidrs: [10.4.0.0/16]}"}, "destinations: {deny: 10.0.0.0/8, allow: [0.0.0.0/0, '::/0', 10.4.0.0/16]}"},
+	"exceptions alone":      {[]string{"webhook: {allowed_cidrs: [10.4.0.0/16]}"}, ""},
 	"webhook filter":        {[]string{"webhook: {urls: ['http://a/?b,c'], filter_params: {include_events: [room_started, other]}}"}, "webhook: {urls: ['http://a/?b,c'], events: room_started}"},
 	"filter allows none":    {[]string{"webhook: {urls: ['http://a'], filter_params: {include_events: [other]}}"}, ""},
 	"lenient":               {[]string{"turn: {secretName: a}", "--disable-strict-config=true"}, ""},
@@ -130,6 +137,11 @@ func TestErrors(t *testing.T) {
 		"key_file: empty":                                                                     "must contain API keys",
 		"$LIVEKIT_KEYS=a:hunter2":                                                             "LIVEKIT_KEYS: keys must be API keys",
 		"--udp-port=9-1":                                                                      "--udp-port: rtc.udp_port must be a port",
+		"limit: {max_data_tracks_per_participant: 31}":                                        "the built-in limit of 32 data tracks applies",
+		"token_revocation: {enabled: true}":                                                   "is a restriction",
+		"rtc: {turn_servers: [{host: a, credentials_file: turn}]}":                            "must contain a username",
+		"rtc: {turn_servers: [{host: a, password: hunter2}]}":                                 `"rtc.turn_servers[].password" is not a setting`,
+		"@a.yaml url_pull_proxy: http://a":                                                    "is a restriction",
 		"@a.yaml ws_url: ws://a":                                                              "cannot tell",
 		"@a.yaml disallow_local_storage: true":                                                "is a restriction",
 		"@a.yaml session_limits: {file_output_max_size: 1}":                                   "is a restriction",
@@ -142,6 +154,29 @@ func TestErrors(t *testing.T) {
 		_, err := Translate(input(in))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: got %v, want %q and no secret", in, err, want)
+		}
+	}
+}
+
+// No key that forbids internal destinations is weakened, not even by the exceptions of another program.
+func TestInternalDestinationsAreDenied(t *testing.T) {
+	const exception = "webhook: {blocked_cidrs: [8.8.0.0/16], allowed_cidrs: [10.4.0.0/16]}"
+	for _, in := range [][]string{
+		{"webhook: {block_private_addresses: true}"},
+		{"@egress.yaml block_private_storage_addresses: true", exception},
+		{"@egress.yaml block_private_stream_addresses: true"},
+		{"@ingress.yaml block_internal_srt_pull: true"},
+		{"@sip.yaml allow_private_destinations: false", exception},
+	} {
+		r, err := Translate(input(in...))
+		if err != nil {
+			t.Fatalf("%s: %v", in, err)
+		}
+		policy := destination.Policy{Allow: r.Config.Destinations.Allow, Deny: r.Config.Destinations.Deny}
+		for addr, want := range map[string]bool{"10.4.0.1": false, "127.0.0.1": false, "::1": false, "fd00::1": false, "8.8.8.8": len(in) == 1, "9.9.9.9": true} {
+			if allowed := policy.Check(netip.MustParseAddr(addr)) == nil; allowed != want {
+				t.Errorf("%s: %s allowed: %t", in, addr, allowed)
+			}
 		}
 	}
 }

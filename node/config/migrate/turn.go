@@ -39,6 +39,20 @@ func (t *translation) turn() {
 	t.requireBind("turn.bind_addresses")
 }
 
+func (t *translation) turnProxyProtocol() {
+	const key, trusted = "turn.proxy_protocol", "turn.proxy_protocol_trusted_cidrs"
+	if !t.flag(key) || t.Config.TURN.TLS == 0 {
+		return
+	}
+	proxies := t.networkTexts(trusted)
+	if !t.has(trusted) {
+		proxies = []string{"127.0.0.0/8", "::1/128"} // LiveKit's default
+	}
+	t.set("proxy_protocol", "turn.tls_port", key)
+	t.set("trusted_proxies", proxies, trusted)
+	t.note(Attention, "other hosts can still connect to turn.tls_port, without a header, and these proxies are also trusted for X-Forwarded-For", key)
+}
+
 // requireBind refuses a list of listen addresses unless it includes those that the node listens on.
 func (t *translation) requireBind(key string) {
 	ips := t.addresses(key)
@@ -52,11 +66,12 @@ func (t *translation) turnServers() {
 	var entries []struct {
 		Host, Protocol, Username, Credential, Secret string
 
-		Port       int
-		TTL        uint32
-		SecretFile string `yaml:"secret_file"`
+		Port            int
+		TTL             uint32
+		SecretFile      string `yaml:"secret_file"`
+		CredentialsFile string `yaml:"credentials_file"`
 	}
-	t.decode(key, &entries, "a list of servers, each with a host, a port and a protocol")
+	t.decodeEntries(key, &entries, "a list of servers, each with a host, a port and a protocol")
 	var servers []config.ICEServer
 	for _, e := range entries {
 		scheme, transport, port := "turn", "tcp", 3478 // RFC 8656 section 5
@@ -71,9 +86,12 @@ func (t *translation) turnServers() {
 			text, _ := t.secretFile(key, e.SecretFile)
 			e.Secret = strings.TrimSpace(string(text))
 		}
-		if e.Secret != "" {
+		switch {
+		case e.Secret != "":
 			s.Secret, s.TTLS = e.Secret, e.TTL
-		} else {
+		case e.CredentialsFile != "" && e.Username == "" && e.Credential == "":
+			s.Username, s.Credential = t.turnCredentials(key, e.CredentialsFile)
+		default:
 			s.Username, s.Credential = e.Username, e.Credential
 		}
 		servers = append(servers, s)
@@ -81,6 +99,14 @@ func (t *translation) turnServers() {
 	if len(servers) > 0 {
 		t.addICEServers(key, servers...)
 	}
+}
+
+func (t *translation) turnCredentials(key, path string) (username, credential string) {
+	var file struct{ Username, Credential string }
+	if text, ok := t.secretFile(key, path); ok && (!decodeText(text, &file) || file.Username == "" || file.Credential == "") {
+		t.fail(key, "has a credentials_file that must contain a username and a credential")
+	}
+	return file.Username, file.Credential
 }
 
 func (t *translation) addICEServers(from string, servers ...config.ICEServer) {

@@ -1,12 +1,15 @@
 package migrate
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"math"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -35,6 +38,23 @@ func (t *translation) isZero(key string) bool {
 func (t *translation) decode(key string, out any, form string) {
 	if t.has(key) && !t.values[key].node.Decode(out) {
 		t.fail(key, "must be "+form)
+	}
+}
+
+// decodeEntries reads a list of mappings into out, which points to a slice of structs. A key for which the struct has no
+// field is unknown.
+func (t *translation) decodeEntries(key string, out any, form string) {
+	if t.decode(key, out, form); !t.has(key) || t.reported[key] {
+		return
+	}
+	fields := reflect.VisibleFields(reflect.TypeOf(out).Elem().Elem())
+	for _, item := range t.values[key].node.Items {
+		entries, _ := item.Entries()
+		for name, entry := range entries {
+			if !slices.ContainsFunc(fields, func(f reflect.StructField) bool { return name == cmp.Or(f.Tag.Get("yaml"), strings.ToLower(f.Name)) }) {
+				t.unknown[key+"[]."+name] = value{entry, t.values[key].origin}
+			}
+		}
 	}
 }
 
