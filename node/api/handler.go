@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
@@ -105,7 +106,10 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name := strings.TrimPrefix(r.URL.Path, Prefix+"livekit.")
 	method, ok := h.methods[name]
 	contentType, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
-	switch {
+	switch service, _, _ := strings.Cut(name, "/"); {
+	case refusedServices[service] != "":
+		writeError(w, refuse(twirpCodes[codes.Unimplemented], "%s", refusedServices[service]))
+		return
 	case !ok:
 		writeError(w, refuse(badRoute, "no method at %.300q", r.URL.Path))
 		return

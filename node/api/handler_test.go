@@ -80,6 +80,7 @@ func TestCalls(t *testing.T) {
 		"invalid JSON":      {path: remove, body: `{`, status: 400, code: "malformed"},
 		"too large":         {path: remove, body: `{"room":"` + strings.Repeat("a", MaxBody) + `"}`, status: 413, code: "resource_exhausted"},
 		"unknown method":    {path: remove + "s", body: `{}`, status: 404, code: "bad_route"},
+		"refused service":   {path: "/twirp/livekit.Connector/ConnectTwilioCall", body: `{}`, status: 501, code: "unimplemented"},
 		"GET":               {method: http.MethodGet, path: remove, status: 404, code: "bad_route"},
 		"a form":            {path: remove, kind: "application/x-www-form-urlencoded", body: `a=b`, status: 404, code: "bad_route"},
 		"no token":          {path: remove, token: "none", body: `{}`, status: 401, code: "unauthenticated"},

@@ -39,7 +39,7 @@ const referencePage = `# Unsupported API methods and fields
 
 This page lists the parts of LiveKit's server API that maille does not implement. Fields are written as ´Message.field´, and apply
 wherever a request or a token's ´roomConfig´ contains that message. ´maille_api_unimplemented_total´ counts the requests with such a field.
-[Migrate from LiveKit](migrate.md#differences) lists the differences in behaviour. The ´Connector´ service is not implemented.
+[Migrate from LiveKit](migrate.md#differences) lists the differences in behaviour.
 
 ## Refused methods
 
@@ -78,6 +78,9 @@ This page is generated from ´node/api/unimplemented.go´. To update it, run ´m
 
 func methodRows(t *testing.T) string {
 	var b strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(refusedServices)) {
+		fmt.Fprintf(&b, "| `%s/*` | %s |\n", name, refusedServices[name])
+	}
 	for _, name := range slices.Sorted(maps.Keys(refusedMethods)) {
 		m := refusedMethods[name]
 		_, err := m.call(t.Context(), m.request())

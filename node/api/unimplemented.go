@@ -21,6 +21,11 @@ var refusedMethods = map[string]Method{
 		"CreateSIPTrunk is not supported: use CreateSIPInboundTrunk or CreateSIPOutboundTrunk")),
 }
 
+// refusedServices holds the services that LiveKit's SDKs have clients for, and that only LiveKit Cloud provides.
+var refusedServices = map[string]string{
+	"Connector": "the Connector service for WhatsApp and Twilio is not supported; connect a SIP trunk instead",
+}
+
 func notImplemented[In any](message string) func(context.Context, *In) (*emptypb.Empty, error) {
 	return func(context.Context, *In) (*emptypb.Empty, error) {
 		return nil, status.Error(codes.Unimplemented, message)
