@@ -18,8 +18,8 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		claims, err = s.deps.Verify(token)
 	}
-	if err == nil && (claims.Video == nil || !claims.Video.Agent || claims.Job != nil) {
-		err = &auth.Error{Kind: auth.NoGrant, Detail: "it lacks the grant video.agent, or is restricted to a single job"}
+	if err == nil {
+		err = requireWorkerGrant(claims)
 	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusUnauthorized)
