@@ -28,6 +28,12 @@
 // in the room keeps running, because it has its own connection. Its worker can reconnect to another node and claim the
 // job.
 //
+// A worker can only claim a job that matches its registration, and only once the job's previous connection has closed
+// (jobs.go). While it runs a job, it can request further tokens (jobtoken.go).
+//
+// Several runs may give their agents the same identity. Service.RoomOf keeps an agent that was replaced from returning and
+// evicting its successor. If a node has admitted one nonetheless, the successor's job is restarted (jobplan/identity.go).
+//
 // A job may itself be what makes nodes fail. A run therefore counts the nodes that died while they were offering it or
 // serving its worker, and the job is not restarted after the second.
 //

@@ -95,13 +95,16 @@ func (s *Service) run(key string) *meshpb.AgentRun {
 	return nil
 }
 
-// RoomOf returns the SID of the room that an agent may join with a job token. It returns false if the job has ended. An
-// agent that was already in the room may always reconnect; the room then removes it if its job has ended.
+// RoomOf returns the SID of the room that an agent may join with a job token. It returns false if the agent has been
+// replaced, or if its job ended before it first joined. Any other agent may reconnect, and is removed once it is no
+// longer needed.
 func (s *Service) RoomOf(c *auth.Claims) (sid string, ok bool) {
+	sid, entry := roomOf(c.Job.Key), s.run(c.Job.Key)
+	replaced := jobplan.Replaced(entry, c.Job.Run, c.Identity, func() []*meshpb.AgentRun { return s.runsOf(sid, c.Job.Key) })
 	if c.Session != nil {
-		return c.Session.Room, true
+		return c.Session.Room, !replaced
 	}
-	return roomOf(c.Job.Key), !jobplan.Late(s.run(c.Job.Key), c.Job.Run)
+	return sid, !replaced && !jobplan.Late(entry, c.Job.Run)
 }
 
 // write stores a run under key unless it is unchanged, and reports any job that started or ended as a result. It returns
@@ -146,6 +149,16 @@ func (s *Service) updateRun(key, job string, do func(*meshpb.AgentRun)) {
 		do(run)
 		s.write(key, run)
 	}
+}
+
+// runsOf returns copies of a room's runs, except those with the given keys.
+func (s *Service) runsOf(sid string, except ...string) (out []*meshpb.AgentRun) {
+	for _, row := range s.runs.List(sid + "/") {
+		if validRun(row.Value) && !slices.Contains(except, row.ID) {
+			out = append(out, row.Value)
+		}
+	}
+	return out
 }
 
 // dispatchesOf returns the dispatches that backends created or deleted in a room.

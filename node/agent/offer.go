@@ -9,9 +9,11 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/agent/jobplan"
 	"maille/node/auth"
 	"maille/node/room/sid"
 	"maille/node/signal"
+	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	"maille/relay/fault"
@@ -51,7 +53,9 @@ func (s *Service) offerLocally(ctx context.Context, o *meshpb.AgentOffer) (*mesh
 	if assignment == nil {
 		return a, err
 	}
-	if !w.hold(o.Key, o.Run) {
+	run := proto.CloneOf(o.Run)
+	run.Job.State.ParticipantIdentity = a.Identity
+	if !w.hold(o.Key, run) {
 		return nil, status.Error(codes.Unavailable, "the worker has disconnected")
 	}
 	w.conn.Write(assignment)
@@ -75,7 +79,7 @@ func (w *worker) offer(ctx context.Context, job *livekit.Job, claim *auth.Job) (
 	if answer.ParticipantIdentity == "" {
 		answer.ParticipantIdentity = "agent-" + job.Id
 	}
-	token, err := w.token(job.Room.GetName(), answer, claim)
+	token, err := w.token(job, answer, claim)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -83,6 +87,25 @@ func (w *worker) offer(ctx context.Context, job *livekit.Job, claim *auth.Job) (
 	job.State.Status, job.State.WorkerId, job.State.ParticipantIdentity = livekit.JobStatus_JS_RUNNING, w.info.Id, answer.ParticipantIdentity
 	return &meshpb.AgentAnswer{Accepted: true, Identity: answer.ParticipantIdentity},
 		&livekit.ServerMessage{Message: &livekit.ServerMessage_Assignment{Assignment: &livekit.JobAssignment{Job: job, Token: token}}}, nil
+}
+
+// startSimulation ignores an invalid request, and one that overlaps the previous, because the protocol has no refusal.
+func (w *worker) startSimulation(r *livekit.SimulateJobRequest) {
+	s, room := w.service, r.GetRoom().GetName()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if w.simulating || room == "" || len(room) > state.MaxName {
+		return
+	}
+	w.simulating = true
+	s.deps.Faults.Unit(fault.AgentJob, nil, "worker", w.info.Id).Go(&s.running, func() {
+		defer func() {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			w.simulating = false
+		}()
+		w.simulate(r)
+	})
 }
 
 // simulate offers a worker a job that the worker requested itself, as `connect --room` in LiveKit's Node.js agents SDK
@@ -128,7 +151,8 @@ func (w *worker) availability(ctx context.Context, job *livekit.Job) (*livekit.A
 	}
 }
 
-func (w *worker) token(room string, a *livekit.AvailabilityResponse, job *auth.Job) (string, error) {
+// token returns the token with which a job's agent joins. claim is nil for a simulated job.
+func (w *worker) token(job *livekit.Job, a *livekit.AvailabilityResponse, claim *auth.Job) (string, error) {
 	size := 0
 	for k, v := range a.ParticipantAttributes {
 		size += len(k) + len(v)
@@ -139,13 +163,17 @@ func (w *worker) token(room string, a *livekit.AvailabilityResponse, job *auth.J
 	case len(a.ParticipantMetadata) > signal.MaxMetadata, size > signal.MaxAttributes:
 		return "", status.Error(codes.InvalidArgument, "the metadata or attributes in the worker's response are too large")
 	}
-	attributes := map[string]string{nameAttribute: w.info.AgentName}
+	attributes := make(map[string]string)
 	maps.Copy(attributes, a.ParticipantAttributes)
+	attributes[nameAttribute] = w.info.AgentName
+	if claim != nil {
+		attributes[jobplan.AttemptAttribute] = jobplan.Attempt(job.Id, claim.Run)
+	}
 	// Clients read the agent grant as ParticipantPermission.agent. Without a job claim, it would also let the token
-	// register a worker.
-	grants := &auth.Grants{RoomJoin: true, Room: room, Agent: job != nil}
+	// register a worker on a node of v1.4.0.
+	grants := &auth.Grants{RoomJoin: true, Room: job.Room.GetName(), Agent: claim != nil}
 	grants.SetPermission(w.permission)
 	return w.service.deps.Keys.Mint(w.apiKey, &auth.Claims{
-		Identity: a.ParticipantIdentity, Name: a.ParticipantName, Kind: "agent", Metadata: a.ParticipantMetadata, Attributes: attributes, Video: grants, Job: job,
+		Identity: a.ParticipantIdentity, Name: a.ParticipantName, Kind: "agent", Metadata: a.ParticipantMetadata, Attributes: attributes, Video: grants, Job: claim,
 	}, tokenTTL)
 }

@@ -67,7 +67,7 @@ func (s *Service) reconcile() {
 	configured := s.configured
 	s.observed, s.configured = make(map[string]observation), make(map[*meshpb.Room][]*livekit.AgentDispatch)
 	s.recordDepartures(p.runs)
-	s.syncJobs(p.runs)
+	s.syncJobs(p.runs, p.workers)
 	if s.deps.Raft.IsLeader() && len(p.runs)+len(p.dispatches) > 0 {
 		s.cleanUpEndedRooms(p.runs, p.dispatches)
 	} else {
@@ -118,17 +118,17 @@ func (p *pass) reconcileRoom(record *meshpb.Room) {
 		}
 	}
 	for key, run := range runs {
-		r.Runs[key] = p.observe(key, run, jobplan.AgentOf(run, runs, r.Participants))
+		r.Runs[key] = p.observe(key, run, jobplan.AgentOf(run, runs, r.Participants), jobplan.Predecessor(run, runs, r.Participants))
 	}
 	for _, step := range jobplan.Steps(r, p.deps.Cluster.Self()) {
 		p.applyStep(record, step)
 	}
 }
 
-func (p *pass) observe(key string, run *meshpb.AgentRun, agent *livekit.ParticipantInfo) jobplan.Sight {
+func (p *pass) observe(key string, run *meshpb.AgentRun, agent, predecessor *livekit.ParticipantInfo) jobplan.Sight {
 	state, asking := run.Job.State, p.asked[key] != ""
 	out := jobplan.Sight{
-		Run: run, Agent: agent, Refused: p.refusals(key),
+		Run: run, Agent: agent, Predecessor: predecessor, Refused: p.refusals(key),
 		Asker:  asking || run.Asker != p.deps.Cluster.Self() && p.deps.Cluster.Health(run.Asker).Alive(),
 		Worker: slices.ContainsFunc(p.workers, func(w jobplan.Worker) bool { return w.Id == state.WorkerId }),
 	}
@@ -164,7 +164,7 @@ func (s *Service) recordDepartures(runs allRuns) {
 	for _, e := range left {
 		for key, run := range runs[e.Room.GetSid()] {
 			state := run.Job.State
-			if state.Status == livekit.JobStatus_JS_RUNNING && state.ParticipantIdentity == e.Participant.Identity &&
+			if state.Status == livekit.JobStatus_JS_RUNNING && jobplan.Matches(run, e.Participant) &&
 				(state.AgentId == "" || state.AgentId == e.Participant.Sid) {
 				run = proto.CloneOf(run)
 				run.Job.State.AgentId, run.Left = e.Participant.Sid, e.Participant.DisconnectReason

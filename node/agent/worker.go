@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"strings"
 	"time"
 
 	"maille/node/agent/jobplan"
@@ -46,6 +45,7 @@ type worker struct {
 	held        map[string]*jobplan.Held                        // running jobs, by job key
 	answers     map[string]chan<- *livekit.AvailabilityResponse // pending offers, by job ID
 	terminating map[string]time.Time                            // when termination was first requested, by job ID
+	simulating  bool                                            // a job that the worker requested itself is being offered
 }
 
 // serve serves a worker until it disconnects. A panic closes this connection only.
@@ -98,8 +98,11 @@ type refusal string
 func (r refusal) Error() string { return string(r) }
 
 func (s *Service) register(c conn, apiKey string, r *livekit.RegisterWorkerRequest) (*worker, error) {
-	if max(len(r.AgentName), len(r.Deployment), len(r.GetNamespace())) > signal.MaxName {
-		return nil, refusal(fmt.Sprintf("agent_name, deployment and namespace must be at most %d bytes each", signal.MaxName))
+	if max(len(r.AgentName), len(r.Deployment), len(r.GetNamespace()), len(r.Version)) > signal.MaxName {
+		return nil, refusal(fmt.Sprintf("agent_name, deployment, namespace and version must be at most %d bytes each", signal.MaxName))
+	}
+	if livekit.JobType_name[int32(r.Type)] == "" {
+		return nil, refusal(fmt.Sprintf("job type %d is not supported", r.Type))
 	}
 	if !s.deps.Keys.Has(apiKey) {
 		return nil, refusal(revokedReason)
@@ -172,98 +175,6 @@ func (w *worker) handle(m *livekit.WorkerMessage) {
 		defer s.mu.Unlock()
 		w.claim(m.MigrateJob.JobIds)
 	case *livekit.WorkerMessage_SimulateJob:
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if len(w.answers) < maxJobs && m.SimulateJob.GetRoom().GetName() != "" {
-			s.deps.Faults.Unit(fault.AgentJob, nil, "worker", w.info.Id).Go(&s.running, func() { w.simulate(m.SimulateJob) })
-		}
+		w.startSimulation(m.SimulateJob)
 	}
-}
-
-// update records a job's status. The next pass writes it to the store.
-func (w *worker) update(u *livekit.UpdateJobStatus) {
-	if u.Status != livekit.JobStatus_JS_SUCCESS && u.Status != livekit.JobStatus_JS_FAILED {
-		return
-	}
-	s := w.service
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if w.heldJob(u.JobId) == nil { // the job ended while the worker was not connected
-		w.claim([]string{u.JobId})
-	}
-	if h := w.heldJob(u.JobId); h != nil {
-		h.Status, h.Error = u.Status, strings.ToValidUTF8(u.Error[:min(len(u.Error), maxError)], "")
-	}
-	s.schedulePass()
-}
-
-// heldJob returns the worker's run of the given job, or nil. The caller must hold Service.mu.
-func (w *worker) heldJob(job string) *jobplan.Held {
-	for _, h := range w.held {
-		if h.Run.Job.Id == job {
-			return h
-		}
-	}
-	return nil
-}
-
-// maxError limits the error message that a worker reports for a failed job, in bytes.
-const maxError = 1024
-
-// claim adopts jobs that the worker started on an earlier connection and is still running. Jobs that have since been
-// reassigned are terminated. The caller must hold Service.mu.
-func (w *worker) claim(jobs []string) {
-	for _, job := range jobs[:min(len(jobs), maxJobs)] {
-		found := w.service.runs.Find(job)
-		if len(found) == 0 || !validRun(found[0].Value) || !w.service.deps.Config.Current().Scopes.Allows(w.apiKey, found[0].Value.Job.Room.GetName()) {
-			w.sendTermination(job)
-			continue
-		}
-		w.held[found[0].ID] = &jobplan.Held{Worker: w.info.Id, Node: w.service.deps.Cluster.Self(), Run: found[0].Value, Status: livekit.JobStatus_JS_RUNNING, Claimed: true}
-	}
-	w.service.schedulePass()
-}
-
-// hold records that the worker is running a job. It returns false if the worker has disconnected.
-func (w *worker) hold(key string, run *meshpb.AgentRun) bool {
-	s := w.service
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.workers[w.info.Id] == nil {
-		return false
-	}
-	if h := w.held[key]; h != nil {
-		w.terminate(h.Run.Job.Id)
-	}
-	w.held[key] = &jobplan.Held{Worker: w.info.Id, Node: s.deps.Cluster.Self(), Run: run, Status: livekit.JobStatus_JS_RUNNING}
-	return true
-}
-
-// A termination request is resent every terminateInterval until terminateTimeout expires. Workers ignore the request
-// while they are starting the job's process, which can take up to 10 s.
-const (
-	terminateInterval = 5 * time.Second
-	terminateTimeout  = 20 * time.Second
-)
-
-// terminate asks the worker to end a job. The caller must hold Service.mu.
-func (w *worker) terminate(job string) {
-	w.terminating[job] = time.Now()
-	w.sendTermination(job)
-}
-
-// resendTerminations resends the termination requests that are due.
-func (w *worker) resendTerminations(last, now time.Time) {
-	for job, since := range w.terminating {
-		if now.Sub(since)/terminateInterval > last.Sub(since)/terminateInterval {
-			w.sendTermination(job)
-		}
-		if now.Sub(since) >= terminateTimeout {
-			delete(w.terminating, job)
-		}
-	}
-}
-
-func (w *worker) sendTermination(job string) {
-	w.conn.Write(&livekit.ServerMessage{Message: &livekit.ServerMessage_Termination{Termination: &livekit.JobTermination{JobId: job}}})
 }

@@ -90,14 +90,14 @@ func (s *Service) allWorkers() (out []jobplan.Worker) {
 }
 
 // syncJobs reconciles the jobs that local workers are running with the store.
-func (s *Service) syncJobs(runs allRuns) {
-	for key, run := range s.settleJobs(runs) {
+func (s *Service) syncJobs(runs allRuns, workers []jobplan.Worker) {
+	for key, run := range s.settleJobs(runs, workers) {
 		s.write(key, run)
 	}
 }
 
 // settleJobs updates the local workers, and returns the runs that must be written, by job key.
-func (s *Service) settleJobs(runs allRuns) map[string]*meshpb.AgentRun {
+func (s *Service) settleJobs(runs allRuns, workers []jobplan.Worker) map[string]*meshpb.AgentRun {
 	now := time.Now()
 	write := make(map[string]*meshpb.AgentRun)
 	s.mu.Lock()
@@ -109,6 +109,7 @@ func (s *Service) settleJobs(runs allRuns) map[string]*meshpb.AgentRun {
 			if entry.GetJob().GetId() == h.Run.Job.Id {
 				h.Stored = entry
 			}
+			h.Contested = h.Claimed && jobplan.Contested(entry, w.info.Id, workers)
 			o := jobplan.Settle(*h, entry, now)
 			if o.Terminate {
 				w.terminate(h.Run.Job.Id)

@@ -47,27 +47,12 @@ type Sight struct {
 	Worker bool
 	// Agent is the participant that runs the job, or nil if it is not in the room.
 	Agent *livekit.ParticipantInfo
+	// Predecessor is the agent of a replaced run that has the same identity, or nil if none is in the room.
+	Predecessor *livekit.ParticipantInfo
 	// Since is how long the state above has been unchanged.
 	Since time.Duration
 	// Refused lists the workers that declined the job.
 	Refused []string
-}
-
-// AgentOf returns the participant that executes a run, or nil. Several workers may give their agents the same identity,
-// so a participant whose SID belongs to another run does not match.
-func AgentOf(run *meshpb.AgentRun, runs map[string]*meshpb.AgentRun, participants []*livekit.ParticipantInfo) *livekit.ParticipantInfo {
-	for _, p := range participants {
-		if p.Kind != livekit.ParticipantInfo_AGENT || p.Identity != run.Job.State.ParticipantIdentity {
-			continue
-		}
-		for _, other := range runs {
-			if other.Job.Id != run.Job.Id && other.Job.State.AgentId == p.Sid {
-				return nil
-			}
-		}
-		return p
-	}
-	return nil
 }
 
 // Verdict is the decision about what happens to a run next.
@@ -90,12 +75,11 @@ const (
 func Judge(s Sight, policy livekit.JobRestartPolicy) Verdict {
 	status := s.Run.Job.State.GetStatus()
 	switch {
-	case status == livekit.JobStatus_JS_SUCCESS:
+	case evicted(s):
+		return Failed
+	case finished(s.Run, policy):
 		return Over
 	case status == livekit.JobStatus_JS_FAILED:
-		if policy == livekit.JobRestartPolicy_JRP_NEVER || s.Run.Deaths >= maxDeaths {
-			return Over
-		}
 		if s.Since < restartBackoff.Delay(int(failures(s.Run))) {
 			return Runs
 		}
@@ -113,6 +97,21 @@ func Judge(s Sight, policy livekit.JobRestartPolicy) Verdict {
 		return Failed
 	}
 	return Again
+}
+
+// finished reports whether a run has ended and will not be restarted.
+func finished(run *meshpb.AgentRun, policy livekit.JobRestartPolicy) bool {
+	status := run.Job.State.GetStatus()
+	return status == livekit.JobStatus_JS_SUCCESS ||
+		status == livekit.JobStatus_JS_FAILED && (policy == livekit.JobRestartPolicy_JRP_NEVER || run.Deaths >= maxDeaths)
+}
+
+// evicted reports whether the run's agent has lost its identity to its predecessor, which a node admits if it has not
+// learned of the run yet. Workers report that as a success, possibly before the agent's departure is recorded.
+func evicted(s Sight) bool {
+	state, left := s.Run.Job.State, s.Run.Left
+	return s.Predecessor != nil && state.GetAgentId() != "" && state.Status != livekit.JobStatus_JS_FAILED && !s.Run.Stopped &&
+		(left == livekit.DisconnectReason_DUPLICATE_IDENTITY || left == livekit.DisconnectReason_UNKNOWN_REASON)
 }
 
 // deaths returns the number of nodes that died with a job, given that its current run is being given up. A node that
@@ -158,7 +157,7 @@ func judgeRunning(s Sight) Verdict {
 
 // updatedRun returns the run updated with the node's observations, or nil if the stored entry is already up to date.
 func updatedRun(s Sight, verdict Verdict, now time.Time) *meshpb.AgentRun {
-	newAgent := s.Agent != nil && s.Run.Job.State.AgentId != s.Agent.Sid
+	newAgent := s.Agent != nil && !ended(s.Run) && s.Run.Job.State.AgentId != s.Agent.Sid
 	if verdict != Ended && verdict != Failed && !newAgent {
 		return nil
 	}
@@ -176,14 +175,6 @@ func updatedRun(s Sight, verdict Verdict, now time.Time) *meshpb.AgentRun {
 		run.Job.State.AgentId, run.Left = s.Agent.Sid, livekit.DisconnectReason_UNKNOWN_REASON
 	}
 	return run
-}
-
-// Late reports whether the run with the given number has already ended. If entry is nil or describes an earlier run,
-// this run's entry has not replicated yet, and Late returns false.
-func Late(entry *meshpb.AgentRun, number uint32) bool {
-	status := entry.GetJob().GetState().GetStatus()
-	ended := entry.GetStopped() || status == livekit.JobStatus_JS_SUCCESS || status == livekit.JobStatus_JS_FAILED
-	return entry.GetNumber() > number || entry.GetNumber() == number && ended
 }
 
 // Fail marks a run as failed. reason is shown by ListDispatch.

@@ -3,6 +3,7 @@
 package jobplan
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -54,8 +55,8 @@ func Steps(r Room, self string) (out []Step) {
 			if step.Ask = Candidates(job, r.Workers, s.Refused); len(step.Ask) == 0 {
 				continue
 			}
-			if s.Agent != nil { // left over from a failed run; the next agent may get the same identity
-				step = Step{Remove: s.Agent.Identity}
+			if old := cmp.Or(s.Agent, s.Predecessor); old != nil { // the next agent may get the same identity
+				step = Step{Remove: old.Identity}
 			} else {
 				step.Run = next(r, job, s.Run, self)
 				step.Run.Deaths = deaths(s)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
 
@@ -45,6 +46,11 @@ func (w Worker) namespace() string {
 		return ""
 	}
 	return w.Namespace
+}
+
+// Serves reports whether a worker has registered for jobs like the given one.
+func Serves(w *meshpb.AgentWorker, job *livekit.Job) bool {
+	return w.Type == job.Type && w.AgentName == job.AgentName && w.Deployment == job.Deployment
 }
 
 // fits reports whether a worker matches the job's scope, namespace and dispatch. A dispatch without a deployment matches

@@ -24,11 +24,6 @@ RPC_TIMEOUT_S = 10.0
 RETRY_INTERVAL_S = 0.1
 
 
-def name_of(identity: str) -> str:
-    """Drops the job's ID, which livekit-agents appends to an agent's identity."""
-    return identity.partition("-")[0]
-
-
 class Traffic:
     """Sends numbered messages, text and byte streams, RPCs and data track frames, and records those of the others."""
 
@@ -41,10 +36,10 @@ class Traffic:
         room.on("reconnecting", lambda: self.record("reconnecting"))
         room.on("reconnected", lambda: self.record("reconnected"))
         room.on("disconnected", lambda _: self.ended.set())
-        room.on("participant_disconnected", lambda p: self.record("departure", peer=name_of(p.identity)))
+        room.on("participant_disconnected", lambda p: self.record("departure", peer=p.identity))
         room.on("data_received", self.on_data)
         room.on("data_track_published", lambda track: self.start(self.follow(track)))
-        room.on("track_subscribed", lambda track, _, p: self.start(self.listen(track, name_of(p.identity))))
+        room.on("track_subscribed", lambda track, _, p: self.start(self.listen(track, p.identity)))
         room.register_text_stream_handler(TOPIC, lambda reader, _: self.start(self.read_text(reader)))
         room.register_byte_stream_handler(TOPIC, lambda reader, _: self.start(self.read_file(reader)))
 
@@ -131,7 +126,7 @@ class Traffic:
                 destination_identity=peer, method="echo", payload=item, response_timeout=RPC_TIMEOUT_S
             )
             if response == item:
-                self.record("received", type="rpc", item=item, identity=name_of(peer), peer=self.identity)
+                self.record("received", type="rpc", item=item, identity=peer, peer=self.identity)
 
         await asyncio.gather(*map(call_one, list(self.room.remote_participants)))
 

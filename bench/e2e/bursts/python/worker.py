@@ -2,8 +2,10 @@
 
 import math
 
-from livekit.agents import AgentServer, JobContext, JobExecutorType, cli
+from livekit.agents import AgentServer, JobContext, JobExecutorType, JobRequest, cli
 from traffic import Traffic
+
+IDENTITY = "agent"
 
 # A thread starts sooner than a process, and a busy machine must not refuse the job.
 server = AgentServer(
@@ -12,9 +14,13 @@ server = AgentServer(
 )
 
 
-@server.rtc_session(agent_name="bursts")
+async def accept(request: JobRequest) -> None:
+    await request.accept(identity=IDENTITY)
+
+
+@server.rtc_session(agent_name="bursts", on_request=accept)
 async def take_part(ctx: JobContext) -> None:
-    traffic = Traffic(ctx.room, ctx.job.room.name, "agent")
+    traffic = Traffic(ctx.room, ctx.job.room.name, IDENTITY)
     await ctx.connect()
     await traffic.run(microphone=True)
 
