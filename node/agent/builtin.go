@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -39,9 +38,7 @@ func (b *Builtin) Dispatches(record *meshpb.Room) []*livekit.AgentDispatch {
 	}
 	out := jobplan.Dispatches(jobplan.Configured(record), stored)
 	out = slices.DeleteFunc(out, func(d *livekit.AgentDispatch) bool { return d.AgentName != b.name })
-	slices.SortStableFunc(out, func(x, y *livekit.AgentDispatch) int {
-		return cmp.Compare(x.State.GetCreatedAt(), y.State.GetCreatedAt())
-	})
+	slices.SortStableFunc(out, jobplan.ByAge)
 	return out
 }
 

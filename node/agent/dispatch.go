@@ -78,14 +78,17 @@ func (s *Service) addDispatch(record *meshpb.Room, d *livekit.AgentDispatch) (*l
 	if same := s.builtin.repeated(record, d); same != nil {
 		return same, nil
 	}
-	room := usageOf(d)
-	for _, other := range s.dispatchesOf(record.Sid) {
-		room = room.Plus(usageOf(other))
-	}
-	if err := dispatchQuota().Check(s.tableUsage(dispatchKind).Plus(usageOf(d)), room); err != nil {
+	retired, err := s.admitDispatch(record, d)
+	if err != nil {
 		return nil, status.Error(codes.ResourceExhausted, err.Error())
 	}
-	return d, s.dispatches.Put(dispatchID(record, d), d)
+	if err := s.dispatches.Put(dispatchID(record, d), d); err != nil {
+		return nil, err
+	}
+	for _, old := range retired {
+		s.dispatches.Delete(dispatchID(record, old))
+	}
+	return d, nil
 }
 
 // awaitCommit waits until a change to a dispatch would survive the loss of this node. Without a quorum, peers still
@@ -109,8 +112,8 @@ func (s *Service) delete(ctx context.Context, r *livekit.DeleteAgentDispatchRequ
 	return all[i], nil
 }
 
-// removeDispatch marks d as deleted. The built-in agent is switched on and off often, so its dispatches only leave a mark,
-// which counts towards the quota, where that must override the room's settings.
+// removeDispatch marks d as deleted. The built-in agent is switched on and off often, so its dispatches only leave a mark
+// where that must override the room's settings.
 func (s *Service) removeDispatch(ctx context.Context, record *meshpb.Room, d *livekit.AgentDispatch) error {
 	d.State.DeletedAt = time.Now().UnixNano()
 	deleted := proto.CloneOf(d)
@@ -138,10 +141,10 @@ func (s *Service) describe(record *meshpb.Room) (out []*livekit.AgentDispatch) {
 	if record == nil {
 		return nil
 	}
-	runs := s.runs.List(record.Sid + "/")
+	runs := s.runsOf(record.Sid)
 	for _, d := range jobplan.Dispatches(jobplan.Configured(record), s.dispatchesOf(record.Sid)) {
-		for _, row := range runs {
-			if run := row.Value; validRun(run) && run.Job.DispatchId == d.Id && !run.Stopped {
+		for _, run := range runs {
+			if run.Job.DispatchId == d.Id && !run.Stopped {
 				d.State.Jobs = append(d.State.Jobs, run.Job)
 			}
 		}
@@ -149,6 +152,6 @@ func (s *Service) describe(record *meshpb.Room) (out []*livekit.AgentDispatch) {
 			out = append(out, d)
 		}
 	}
-	slices.SortStableFunc(out, func(a, b *livekit.AgentDispatch) int { return cmp.Compare(a.State.CreatedAt, b.State.CreatedAt) })
+	slices.SortStableFunc(out, jobplan.ByAge)
 	return out
 }

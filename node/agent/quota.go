@@ -1,10 +1,14 @@
 package agent
 
 import (
+	"slices"
+	"time"
+
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/agent/jobplan"
 	"maille/node/store"
+	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
 
@@ -46,6 +50,28 @@ func (s *Service) tableUsage(kind store.Kind) jobplan.Usage {
 		}
 	}
 	return jobplan.Usage{}
+}
+
+// admitDispatch returns the dispatches that must be removed so that a new one fits in the quota, or an error if it cannot
+// fit.
+func (s *Service) admitDispatch(record *meshpb.Room, d *livekit.AgentDispatch) (retired []*livekit.AgentDispatch, err error) {
+	stored := s.dispatchesOf(record.Sid)
+	table, room := s.tableUsage(dispatchKind).Plus(usageOf(d)), usageOf(d)
+	for _, other := range stored {
+		room = room.Plus(usageOf(other))
+	}
+	if err = dispatchQuota().Check(table, room); err == nil {
+		return nil, nil
+	}
+	// The built-in agent's dispatches are in effect without a job.
+	stored = slices.DeleteFunc(stored, func(other *livekit.AgentDispatch) bool { return s.builtin.answers(other.AgentName) })
+	for _, old := range jobplan.Spent(jobplan.Configured(record), stored, s.runsOf(record.Sid), d, time.Now()) {
+		retired, table, room = append(retired, old), table.Minus(usageOf(old)), room.Minus(usageOf(old))
+		if dispatchQuota().Check(table, room) == nil {
+			return retired, nil
+		}
+	}
+	return nil, err
 }
 
 // admitRun reports whether a new run fits in the quota, and counts it for the rest of the pass if it does. Changes to a

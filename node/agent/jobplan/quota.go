@@ -8,6 +8,9 @@ type Usage struct{ Entries, Bytes int }
 // Plus returns the sum of two usages.
 func (u Usage) Plus(v Usage) Usage { return Usage{u.Entries + v.Entries, u.Bytes + v.Bytes} }
 
+// Minus returns the difference of two usages.
+func (u Usage) Minus(v Usage) Usage { return Usage{u.Entries - v.Entries, u.Bytes - v.Bytes} }
+
 func (u Usage) exceeds(v Usage) bool { return u.Entries > v.Entries || u.Bytes > v.Bytes }
 
 // without returns u reduced by one nth.
