@@ -34,7 +34,7 @@ func (c *Cluster) worker(entry, name string, json bool) *worker {
 	c.t.Cleanup(func() { _ = ws.CloseNow() })
 	w := &worker{c, entry, ws, json}
 	w.send(&livekit.WorkerMessage{Message: &livekit.WorkerMessage_Register{Register: &livekit.RegisterWorkerRequest{AgentName: name, Version: "1"}}})
-	if r := w.read().GetRegister(); r.GetWorkerId() == "" || r.GetServerInfo().GetAgentProtocol() != 1 {
+	if r := w.read().GetRegister(); r.GetWorkerId() == "" || r.GetServerInfo().GetAgentProtocol() != 2 {
 		c.t.Fatalf("registered as %v", r)
 	}
 	return w

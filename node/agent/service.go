@@ -58,8 +58,8 @@ var _ interface {
 	feature.Starter
 } = (*Service)(nil)
 
-// protocol is the version of the worker protocol.
-const protocol = 1
+// protocol is the version of the worker protocol. SDKs send CreateJobTokenRequest only from version 2.
+const protocol = 2
 
 // New registers the /agent endpoint, the AgentDispatchService API and the Agents gRPC service.
 func New(d feature.Deps) (*Service, error) {

@@ -176,5 +176,7 @@ func (w *worker) handle(m *livekit.WorkerMessage) {
 		w.claim(m.MigrateJob.JobIds)
 	case *livekit.WorkerMessage_SimulateJob:
 		w.startSimulation(m.SimulateJob)
+	case *livekit.WorkerMessage_CreateJobToken:
+		w.conn.Write(&livekit.ServerMessage{Message: &livekit.ServerMessage_CreateJobToken{CreateJobToken: w.createJobToken(m.CreateJobToken)}})
 	}
 }

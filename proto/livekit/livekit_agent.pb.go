@@ -957,6 +957,7 @@ type WorkerMessage struct {
 	//	*WorkerMessage_Ping
 	//	*WorkerMessage_SimulateJob
 	//	*WorkerMessage_MigrateJob
+	//	*WorkerMessage_CreateJobToken
 	Message       isWorkerMessage_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1062,6 +1063,15 @@ func (x *WorkerMessage) GetMigrateJob() *MigrateJobRequest {
 	return nil
 }
 
+func (x *WorkerMessage) GetCreateJobToken() *CreateJobTokenRequest {
+	if x != nil {
+		if x, ok := x.Message.(*WorkerMessage_CreateJobToken); ok {
+			return x.CreateJobToken
+		}
+	}
+	return nil
+}
+
 type isWorkerMessage_Message interface {
 	isWorkerMessage_Message()
 }
@@ -1094,6 +1104,10 @@ type WorkerMessage_MigrateJob struct {
 	MigrateJob *MigrateJobRequest `protobuf:"bytes,7,opt,name=migrate_job,json=migrateJob,proto3,oneof"`
 }
 
+type WorkerMessage_CreateJobToken struct {
+	CreateJobToken *CreateJobTokenRequest `protobuf:"bytes,8,opt,name=create_job_token,json=createJobToken,proto3,oneof"`
+}
+
 func (*WorkerMessage_Register) isWorkerMessage_Message() {}
 
 func (*WorkerMessage_Availability) isWorkerMessage_Message() {}
@@ -1108,6 +1122,8 @@ func (*WorkerMessage_SimulateJob) isWorkerMessage_Message() {}
 
 func (*WorkerMessage_MigrateJob) isWorkerMessage_Message() {}
 
+func (*WorkerMessage_CreateJobToken) isWorkerMessage_Message() {}
+
 // A message from a node to an agent worker.
 type ServerMessage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1118,6 +1134,7 @@ type ServerMessage struct {
 	//	*ServerMessage_Assignment
 	//	*ServerMessage_Pong
 	//	*ServerMessage_Termination
+	//	*ServerMessage_CreateJobToken
 	Message       isServerMessage_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1205,6 +1222,15 @@ func (x *ServerMessage) GetTermination() *JobTermination {
 	return nil
 }
 
+func (x *ServerMessage) GetCreateJobToken() *CreateJobTokenResponse {
+	if x != nil {
+		if x, ok := x.Message.(*ServerMessage_CreateJobToken); ok {
+			return x.CreateJobToken
+		}
+	}
+	return nil
+}
+
 type isServerMessage_Message interface {
 	isServerMessage_Message()
 }
@@ -1229,6 +1255,10 @@ type ServerMessage_Termination struct {
 	Termination *JobTermination `protobuf:"bytes,5,opt,name=termination,proto3,oneof"`
 }
 
+type ServerMessage_CreateJobToken struct {
+	CreateJobToken *CreateJobTokenResponse `protobuf:"bytes,7,opt,name=create_job_token,json=createJobToken,proto3,oneof"`
+}
+
 func (*ServerMessage_Register) isServerMessage_Message() {}
 
 func (*ServerMessage_Availability) isServerMessage_Message() {}
@@ -1238,6 +1268,8 @@ func (*ServerMessage_Assignment) isServerMessage_Message() {}
 func (*ServerMessage_Pong) isServerMessage_Message() {}
 
 func (*ServerMessage_Termination) isServerMessage_Message() {}
+
+func (*ServerMessage_CreateJobToken) isServerMessage_Message() {}
 
 type RegisterWorkerRequest struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
@@ -1959,6 +1991,135 @@ func (x *MigrateJobRequest) GetJobIds() []string {
 	return nil
 }
 
+// Sent by a worker that has a token instead of an API secret, and so cannot sign tokens for its jobs.
+type CreateJobTokenRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	JobId         string                 `protobuf:"bytes,2,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
+	Claims        string                 `protobuf:"bytes,3,opt,name=claims,proto3" json:"claims,omitempty"` // a JSON object
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreateJobTokenRequest) Reset() {
+	*x = CreateJobTokenRequest{}
+	mi := &file_livekit_livekit_agent_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreateJobTokenRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreateJobTokenRequest) ProtoMessage() {}
+
+func (x *CreateJobTokenRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_livekit_agent_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreateJobTokenRequest.ProtoReflect.Descriptor instead.
+func (*CreateJobTokenRequest) Descriptor() ([]byte, []int) {
+	return file_livekit_livekit_agent_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *CreateJobTokenRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *CreateJobTokenRequest) GetJobId() string {
+	if x != nil {
+		return x.JobId
+	}
+	return ""
+}
+
+func (x *CreateJobTokenRequest) GetClaims() string {
+	if x != nil {
+		return x.Claims
+	}
+	return ""
+}
+
+type CreateJobTokenResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Token         string                 `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`
+	ExpiresAt     int64                  `protobuf:"varint,3,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"` // Unix seconds
+	Error         string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`                           // set instead of token
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreateJobTokenResponse) Reset() {
+	*x = CreateJobTokenResponse{}
+	mi := &file_livekit_livekit_agent_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreateJobTokenResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreateJobTokenResponse) ProtoMessage() {}
+
+func (x *CreateJobTokenResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_livekit_agent_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreateJobTokenResponse.ProtoReflect.Descriptor instead.
+func (*CreateJobTokenResponse) Descriptor() ([]byte, []int) {
+	return file_livekit_livekit_agent_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *CreateJobTokenResponse) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *CreateJobTokenResponse) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+func (x *CreateJobTokenResponse) GetExpiresAt() int64 {
+	if x != nil {
+		return x.ExpiresAt
+	}
+	return 0
+}
+
+func (x *CreateJobTokenResponse) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
 var File_livekit_livekit_agent_proto protoreflect.FileDescriptor
 
 const file_livekit_livekit_agent_proto_rawDesc = "" +
@@ -2063,7 +2224,7 @@ const file_livekit_livekit_agent_proto_rawDesc = "" +
 	"updated_at\x18\x05 \x01(\x03R\tupdatedAt\x121\n" +
 	"\x14participant_identity\x18\x06 \x01(\tR\x13participantIdentity\x12\x1b\n" +
 	"\tworker_id\x18\a \x01(\tR\bworkerId\x12\x19\n" +
-	"\bagent_id\x18\b \x01(\tR\aagentId\"\xc8\x03\n" +
+	"\bagent_id\x18\b \x01(\tR\aagentId\"\x94\x04\n" +
 	"\rWorkerMessage\x12<\n" +
 	"\bregister\x18\x01 \x01(\v2\x1e.livekit.RegisterWorkerRequestH\x00R\bregister\x12C\n" +
 	"\favailability\x18\x02 \x01(\v2\x1d.livekit.AvailabilityResponseH\x00R\favailability\x12B\n" +
@@ -2073,8 +2234,9 @@ const file_livekit_livekit_agent_proto_rawDesc = "" +
 	"\x04ping\x18\x05 \x01(\v2\x13.livekit.WorkerPingH\x00R\x04ping\x12@\n" +
 	"\fsimulate_job\x18\x06 \x01(\v2\x1b.livekit.SimulateJobRequestH\x00R\vsimulateJob\x12=\n" +
 	"\vmigrate_job\x18\a \x01(\v2\x1a.livekit.MigrateJobRequestH\x00R\n" +
-	"migrateJobB\t\n" +
-	"\amessage\"\xbf\x02\n" +
+	"migrateJob\x12J\n" +
+	"\x10create_job_token\x18\b \x01(\v2\x1e.livekit.CreateJobTokenRequestH\x00R\x0ecreateJobTokenB\t\n" +
+	"\amessage\"\x8c\x03\n" +
 	"\rServerMessage\x12=\n" +
 	"\bregister\x18\x01 \x01(\v2\x1f.livekit.RegisterWorkerResponseH\x00R\bregister\x12B\n" +
 	"\favailability\x18\x02 \x01(\v2\x1c.livekit.AvailabilityRequestH\x00R\favailability\x128\n" +
@@ -2082,7 +2244,8 @@ const file_livekit_livekit_agent_proto_rawDesc = "" +
 	"assignment\x18\x03 \x01(\v2\x16.livekit.JobAssignmentH\x00R\n" +
 	"assignment\x12)\n" +
 	"\x04pong\x18\x04 \x01(\v2\x13.livekit.WorkerPongH\x00R\x04pong\x12;\n" +
-	"\vtermination\x18\x05 \x01(\v2\x17.livekit.JobTerminationH\x00R\vterminationB\t\n" +
+	"\vtermination\x18\x05 \x01(\v2\x17.livekit.JobTerminationH\x00R\vtermination\x12K\n" +
+	"\x10create_job_token\x18\a \x01(\v2\x1f.livekit.CreateJobTokenResponseH\x00R\x0ecreateJobTokenB\t\n" +
 	"\amessage\"\xbd\x02\n" +
 	"\x15RegisterWorkerRequest\x12$\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x10.livekit.JobTypeR\x04type\x12\x18\n" +
@@ -2144,7 +2307,19 @@ const file_livekit_livekit_agent_proto_rawDesc = "" +
 	"\x04room\x18\x02 \x01(\v2\r.livekit.RoomR\x04room\x12:\n" +
 	"\vparticipant\x18\x03 \x01(\v2\x18.livekit.ParticipantInfoR\vparticipant\",\n" +
 	"\x11MigrateJobRequest\x12\x17\n" +
-	"\ajob_ids\x18\x02 \x03(\tR\x06jobIds*<\n" +
+	"\ajob_ids\x18\x02 \x03(\tR\x06jobIds\"e\n" +
+	"\x15CreateJobTokenRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x15\n" +
+	"\x06job_id\x18\x02 \x01(\tR\x05jobId\x12\x16\n" +
+	"\x06claims\x18\x03 \x01(\tR\x06claims\"\x82\x01\n" +
+	"\x16CreateJobTokenResponse\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x14\n" +
+	"\x05token\x18\x02 \x01(\tR\x05token\x12\x1d\n" +
+	"\n" +
+	"expires_at\x18\x03 \x01(\x03R\texpiresAt\x12\x14\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error*<\n" +
 	"\aJobType\x12\v\n" +
 	"\aJT_ROOM\x10\x00\x12\x10\n" +
 	"\fJT_PUBLISHER\x10\x01\x12\x12\n" +
@@ -2177,7 +2352,7 @@ func file_livekit_livekit_agent_proto_rawDescGZIP() []byte {
 }
 
 var file_livekit_livekit_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_livekit_livekit_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_livekit_livekit_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_livekit_livekit_agent_proto_goTypes = []any{
 	(JobType)(0),                       // 0: livekit.JobType
 	(JobStatus)(0),                     // 1: livekit.JobStatus
@@ -2206,31 +2381,33 @@ var file_livekit_livekit_agent_proto_goTypes = []any{
 	(*WorkerPong)(nil),                 // 24: livekit.WorkerPong
 	(*SimulateJobRequest)(nil),         // 25: livekit.SimulateJobRequest
 	(*MigrateJobRequest)(nil),          // 26: livekit.MigrateJobRequest
-	nil,                                // 27: livekit.CreateAgentDispatchRequest.AttributesEntry
-	nil,                                // 28: livekit.RoomAgentDispatch.AttributesEntry
-	nil,                                // 29: livekit.AgentDispatch.AttributesEntry
-	nil,                                // 30: livekit.Job.AttributesEntry
-	nil,                                // 31: livekit.AvailabilityResponse.ParticipantAttributesEntry
-	(*Room)(nil),                       // 32: livekit.Room
-	(*ParticipantInfo)(nil),            // 33: livekit.ParticipantInfo
-	(*ParticipantPermission)(nil),      // 34: livekit.ParticipantPermission
-	(*ServerInfo)(nil),                 // 35: livekit.ServerInfo
+	(*CreateJobTokenRequest)(nil),      // 27: livekit.CreateJobTokenRequest
+	(*CreateJobTokenResponse)(nil),     // 28: livekit.CreateJobTokenResponse
+	nil,                                // 29: livekit.CreateAgentDispatchRequest.AttributesEntry
+	nil,                                // 30: livekit.RoomAgentDispatch.AttributesEntry
+	nil,                                // 31: livekit.AgentDispatch.AttributesEntry
+	nil,                                // 32: livekit.Job.AttributesEntry
+	nil,                                // 33: livekit.AvailabilityResponse.ParticipantAttributesEntry
+	(*Room)(nil),                       // 34: livekit.Room
+	(*ParticipantInfo)(nil),            // 35: livekit.ParticipantInfo
+	(*ParticipantPermission)(nil),      // 36: livekit.ParticipantPermission
+	(*ServerInfo)(nil),                 // 37: livekit.ServerInfo
 }
 var file_livekit_livekit_agent_proto_depIdxs = []int32{
 	3,  // 0: livekit.CreateAgentDispatchRequest.restart_policy:type_name -> livekit.JobRestartPolicy
-	27, // 1: livekit.CreateAgentDispatchRequest.attributes:type_name -> livekit.CreateAgentDispatchRequest.AttributesEntry
+	29, // 1: livekit.CreateAgentDispatchRequest.attributes:type_name -> livekit.CreateAgentDispatchRequest.AttributesEntry
 	3,  // 2: livekit.RoomAgentDispatch.restart_policy:type_name -> livekit.JobRestartPolicy
-	28, // 3: livekit.RoomAgentDispatch.attributes:type_name -> livekit.RoomAgentDispatch.AttributesEntry
+	30, // 3: livekit.RoomAgentDispatch.attributes:type_name -> livekit.RoomAgentDispatch.AttributesEntry
 	9,  // 4: livekit.ListAgentDispatchResponse.agent_dispatches:type_name -> livekit.AgentDispatch
 	10, // 5: livekit.AgentDispatch.state:type_name -> livekit.AgentDispatchState
 	3,  // 6: livekit.AgentDispatch.restart_policy:type_name -> livekit.JobRestartPolicy
-	29, // 7: livekit.AgentDispatch.attributes:type_name -> livekit.AgentDispatch.AttributesEntry
+	31, // 7: livekit.AgentDispatch.attributes:type_name -> livekit.AgentDispatch.AttributesEntry
 	11, // 8: livekit.AgentDispatchState.jobs:type_name -> livekit.Job
 	0,  // 9: livekit.Job.type:type_name -> livekit.JobType
-	32, // 10: livekit.Job.room:type_name -> livekit.Room
-	33, // 11: livekit.Job.participant:type_name -> livekit.ParticipantInfo
+	34, // 10: livekit.Job.room:type_name -> livekit.Room
+	35, // 11: livekit.Job.participant:type_name -> livekit.ParticipantInfo
 	12, // 12: livekit.Job.state:type_name -> livekit.JobState
-	30, // 13: livekit.Job.attributes:type_name -> livekit.Job.AttributesEntry
+	32, // 13: livekit.Job.attributes:type_name -> livekit.Job.AttributesEntry
 	1,  // 14: livekit.JobState.status:type_name -> livekit.JobStatus
 	15, // 15: livekit.WorkerMessage.register:type_name -> livekit.RegisterWorkerRequest
 	18, // 16: livekit.WorkerMessage.availability:type_name -> livekit.AvailabilityResponse
@@ -2239,27 +2416,29 @@ var file_livekit_livekit_agent_proto_depIdxs = []int32{
 	23, // 19: livekit.WorkerMessage.ping:type_name -> livekit.WorkerPing
 	25, // 20: livekit.WorkerMessage.simulate_job:type_name -> livekit.SimulateJobRequest
 	26, // 21: livekit.WorkerMessage.migrate_job:type_name -> livekit.MigrateJobRequest
-	16, // 22: livekit.ServerMessage.register:type_name -> livekit.RegisterWorkerResponse
-	17, // 23: livekit.ServerMessage.availability:type_name -> livekit.AvailabilityRequest
-	19, // 24: livekit.ServerMessage.assignment:type_name -> livekit.JobAssignment
-	24, // 25: livekit.ServerMessage.pong:type_name -> livekit.WorkerPong
-	20, // 26: livekit.ServerMessage.termination:type_name -> livekit.JobTermination
-	0,  // 27: livekit.RegisterWorkerRequest.type:type_name -> livekit.JobType
-	34, // 28: livekit.RegisterWorkerRequest.allowed_permissions:type_name -> livekit.ParticipantPermission
-	35, // 29: livekit.RegisterWorkerResponse.server_info:type_name -> livekit.ServerInfo
-	11, // 30: livekit.AvailabilityRequest.job:type_name -> livekit.Job
-	31, // 31: livekit.AvailabilityResponse.participant_attributes:type_name -> livekit.AvailabilityResponse.ParticipantAttributesEntry
-	11, // 32: livekit.JobAssignment.job:type_name -> livekit.Job
-	1,  // 33: livekit.UpdateJobStatus.status:type_name -> livekit.JobStatus
-	2,  // 34: livekit.UpdateWorkerStatus.status:type_name -> livekit.WorkerStatus
-	0,  // 35: livekit.SimulateJobRequest.type:type_name -> livekit.JobType
-	32, // 36: livekit.SimulateJobRequest.room:type_name -> livekit.Room
-	33, // 37: livekit.SimulateJobRequest.participant:type_name -> livekit.ParticipantInfo
-	38, // [38:38] is the sub-list for method output_type
-	38, // [38:38] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	27, // 22: livekit.WorkerMessage.create_job_token:type_name -> livekit.CreateJobTokenRequest
+	16, // 23: livekit.ServerMessage.register:type_name -> livekit.RegisterWorkerResponse
+	17, // 24: livekit.ServerMessage.availability:type_name -> livekit.AvailabilityRequest
+	19, // 25: livekit.ServerMessage.assignment:type_name -> livekit.JobAssignment
+	24, // 26: livekit.ServerMessage.pong:type_name -> livekit.WorkerPong
+	20, // 27: livekit.ServerMessage.termination:type_name -> livekit.JobTermination
+	28, // 28: livekit.ServerMessage.create_job_token:type_name -> livekit.CreateJobTokenResponse
+	0,  // 29: livekit.RegisterWorkerRequest.type:type_name -> livekit.JobType
+	36, // 30: livekit.RegisterWorkerRequest.allowed_permissions:type_name -> livekit.ParticipantPermission
+	37, // 31: livekit.RegisterWorkerResponse.server_info:type_name -> livekit.ServerInfo
+	11, // 32: livekit.AvailabilityRequest.job:type_name -> livekit.Job
+	33, // 33: livekit.AvailabilityResponse.participant_attributes:type_name -> livekit.AvailabilityResponse.ParticipantAttributesEntry
+	11, // 34: livekit.JobAssignment.job:type_name -> livekit.Job
+	1,  // 35: livekit.UpdateJobStatus.status:type_name -> livekit.JobStatus
+	2,  // 36: livekit.UpdateWorkerStatus.status:type_name -> livekit.WorkerStatus
+	0,  // 37: livekit.SimulateJobRequest.type:type_name -> livekit.JobType
+	34, // 38: livekit.SimulateJobRequest.room:type_name -> livekit.Room
+	35, // 39: livekit.SimulateJobRequest.participant:type_name -> livekit.ParticipantInfo
+	40, // [40:40] is the sub-list for method output_type
+	40, // [40:40] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_livekit_livekit_agent_proto_init() }
@@ -2277,6 +2456,7 @@ func file_livekit_livekit_agent_proto_init() {
 		(*WorkerMessage_Ping)(nil),
 		(*WorkerMessage_SimulateJob)(nil),
 		(*WorkerMessage_MigrateJob)(nil),
+		(*WorkerMessage_CreateJobToken)(nil),
 	}
 	file_livekit_livekit_agent_proto_msgTypes[10].OneofWrappers = []any{
 		(*ServerMessage_Register)(nil),
@@ -2284,6 +2464,7 @@ func file_livekit_livekit_agent_proto_init() {
 		(*ServerMessage_Assignment)(nil),
 		(*ServerMessage_Pong)(nil),
 		(*ServerMessage_Termination)(nil),
+		(*ServerMessage_CreateJobToken)(nil),
 	}
 	file_livekit_livekit_agent_proto_msgTypes[11].OneofWrappers = []any{}
 	file_livekit_livekit_agent_proto_msgTypes[15].OneofWrappers = []any{}
@@ -2294,7 +2475,7 @@ func file_livekit_livekit_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_livekit_livekit_agent_proto_rawDesc), len(file_livekit_livekit_agent_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   28,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
