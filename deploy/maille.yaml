@@ -656,5 +656,16 @@ sip:
   # A trunk, dispatch rule or request can override it.
   media_timeout_s: 0
 
+  # A backend that creates the dispatch rule when a caller enters an unknown PIN; see docs/phones.md.
+  pin_hook:
+    # URL to which a node posts an unknown PIN. The hook is off if this is empty.
+    # url: https://meet.example.org/api/v1.0/roomkit/join/
+    # Bearer token of those requests.
+    # token: the-server-to-server-token
+    # Number of digits in the backend's longest PIN. 0 means 10.
+    pin_length: 0
+    # Names or IDs of the trunks whose callers use the hook. Empty means all.
+    # trunks: [meeting-rooms]
+
 # Minimum log level: debug, info, warn or error.
 log_level: info

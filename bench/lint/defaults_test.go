@@ -22,6 +22,7 @@ var defaultSources = map[string]string{
 	"limit.max_room_name_length":            "placement/state: MaxName",
 	"limit.subscription_limit_audio":        "node/rtc: MaxSubscriptions",
 	"limit.subscription_limit_video":        "node/rtc: MaxSubscriptions",
+	"sip.pin_hook.pin_length":               "node/config: defaultHookPINLength",
 	"transcribe.concurrency":                "node/transcribe: DefaultConcurrency, engineConcurrency",
 	"transcribe.minutes.context_tokens":     "node/transcribe/minutes: defaultContextTokens",
 }

@@ -45,7 +45,7 @@ func Fields() []Field { return fields }
 var fields = slices.Concat(
 	nodeFields, httpsFields, meshFields, roomFields, audioFields, limitFields, ingressFields, featureFields,
 	auditFields, historyFields, recordFields, transcribeFields, meetingsFields, signInFields, brandFields,
-	accessibilityFields, securityTxtFields, sipAndLogFields,
+	accessibilityFields, securityTxtFields, sipFields, sipPINHookFields, logFields,
 )
 
 var nodeFields = []Field{
@@ -280,7 +280,7 @@ var featureFields = []Field{
 	},
 }
 
-var sipAndLogFields = []Field{
+var sipFields = []Field{
 	{
 		Key: "sip.port", Example: "5060", ptr: func(c *Config) any { return &c.SIP.Port },
 		Doc: "UDP and TCP port for SIP from carriers and PBXs. 0 disables it.",
@@ -322,6 +322,9 @@ var sipAndLogFields = []Field{
 		Key: "sip.media_timeout_s", Example: "60", ptr: func(c *Config) any { return &c.SIP.MediaTimeoutS },
 		Doc: "Seconds without audio packets after which a call ends, unless it is on hold. With 0, a\nsilent call continues while its trunk responds. The first packet is allowed at least 30 s.\nA trunk, dispatch rule or request can override it.",
 	},
+}
+
+var logFields = []Field{
 	{
 		Key: "log_level", Example: "info", ptr: func(c *Config) any { return &c.LogLevel },
 		Doc: "Minimum log level: debug, info, warn or error.",
@@ -344,6 +347,7 @@ var sections = map[string]string{
 	"audit":          "Audit log of who did what, with a hash on each line; see maille audit verify.",
 	"history":        "Session history, stored in data_dir. It is personal data.",
 	"sip":            "SIP dial-in. Callers join a meeting with the PIN of its dispatch rule.",
+	"sip.pin_hook":   "A backend that creates the dispatch rule when a caller enters an unknown PIN; see docs/phones.md.",
 	"meetings":       "Built-in meeting service. Use the same settings on all nodes.",
 	"meetings.brand": "Name, look and links of the service.",
 	"meetings.oidc":  "Sign-in by OpenID Connect.",

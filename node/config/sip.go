@@ -23,7 +23,8 @@ type SIP struct {
 	Sentences  string    `yaml:"sentences"`
 	WaitS      uint32    `yaml:"wait_s"`
 
-	MediaTimeoutS uint32 `yaml:"media_timeout_s"`
+	MediaTimeoutS uint32     `yaml:"media_timeout_s"`
+	PINHook       SIPPINHook `yaml:"pin_hook"`
 }
 
 // Languages lists the languages in which voice prompts are available.
@@ -112,6 +113,7 @@ func (v *validation) sip() {
 			v.invalid(f.key, "is not set, but sip.tls_port requires it")
 		}
 	}
+	v.sipPINHook()
 	names := make(map[string]bool)
 	for i, t := range s.Trunks {
 		if t.Name == "" || names[t.Name] {

@@ -103,6 +103,7 @@ func (s *Service) newCall(who caller, t *trunk, ua *endpoint, d *dialog) (*call,
 	c.ctx, c.cancel = context.WithCancelCause(s.ctx)
 	c.unit = s.deps.Faults.Unit(fault.Call, c.cancel, "call", who.id, "trunk", t.SipTrunkId)
 	c.menu = s.newMenu(who, t, c.log)
+	c.menu.inquire = c.inquire
 	return c, nil
 }
 
@@ -115,7 +116,8 @@ func (s *Service) newMenu(who caller, t *trunk, log *slog.Logger) menu {
 			return who.choose(slices.DeleteFunc(s.registry.RulesWithPIN(pin), forbidden))
 		},
 		longest: func() int {
-			return s.registry.LongestPIN(func(r *livekit.SIPDispatchRuleInfo) bool { return who.matches(r) && !forbidden(r) })
+			applies := func(r *livekit.SIPDispatchRuleInfo) bool { return who.matches(r) && !forbidden(r) }
+			return max(s.registry.LongestPIN(applies), s.longestHookPIN(t))
 		},
 		allowed: func(now time.Time) bool {
 			ok := s.pinLimiter.allowed(who, now)
@@ -132,6 +134,7 @@ func (s *Service) newMenu(who caller, t *trunk, log *slog.Logger) menu {
 			s.auditRefusal(who, "", refusedPIN)
 			log.Info("unknown PIN: the meeting does not exist or has not started")
 		},
+		forgive: func(now time.Time) { s.pinLimiter.forgive(who, now) },
 	})
 }
 

@@ -13,6 +13,7 @@
 //     one. dtmf.go receives the caller's digits.
 //  4. menu.go prompts for the meeting's PIN. rules.go finds the dispatch rule with that PIN, and pinlimit.go
 //     rate-limits PIN attempts. A caller who dials in before the meeting has started is held until its rule exists.
+//     pinhook.go can ask a backend to create that rule.
 //  5. membership.go joins the caller to the room on this node as a room.Caller, which is a participant without a
 //     client. microphone.go publishes the caller's audio as an Opus microphone track, and mix.go mixes the room's
 //     loudest speakers for the caller.

@@ -3,8 +3,8 @@ package sip
 import (
 	"time"
 
+	"maille/node/config"
 	"maille/node/sip/prompts"
-	"maille/node/sip/registry"
 	"maille/proto/livekit"
 )
 
@@ -21,6 +21,8 @@ const (
 	wrongPINDelay = 3 * time.Second
 	// reminderInterval is how often a waiting caller is reminded that they are still on hold.
 	reminderInterval = 30 * time.Second
+	// inquiryTimeout is how long a caller waits in silence for the PIN hook to create a rule.
+	inquiryTimeout = 5 * time.Second
 )
 
 // menu is the IVR state machine that runs until the caller joins a meeting. It only makes decisions, which the call
@@ -31,9 +33,13 @@ type menu struct {
 	longest func() int
 	// admit is Meetings.AdmitCaller for this call, or nil if the meeting service does not take it.
 	admit func(pin string) (rule *livekit.SIPDispatchRuleInfo, hold, known bool)
-	// allowed reports whether another PIN may be tried. wrong records a PIN that matches no meeting.
+	// inquire submits an unknown PIN to the PIN hook. It, or its result, is nil if no hook takes the PIN.
+	inquire func(pin string) *inquiry
+	// allowed reports whether another PIN may be tried. wrong records a PIN that matches no meeting, and forgive reverses
+	// that once the PIN has a rule.
 	allowed func(now time.Time) bool
 	wrong   func(now time.Time)
+	forgive func(now time.Time)
 	wait    time.Duration // how long to wait for a meeting to start; if 0, an unknown PIN is treated as wrong
 
 	pin          string
@@ -43,6 +49,9 @@ type menu struct {
 	notBefore    time.Time // earliest time to check the next PIN
 	waitingSince time.Time // when the caller started waiting for the meeting; zero if not waiting
 	reminded     time.Time
+	counted      bool      // wrong has recorded pin
+	inquiry      *inquiry  // for pin, or nil
+	inquiredAt   time.Time // when pin was submitted to the hook; zero once the caller has been told that it is unknown
 }
 
 // action is the menu's decision: play a prompt, join the room of a rule, or hang up after the prompt.
@@ -64,15 +73,14 @@ func (m *menu) start(now time.Time) action {
 // digit handles a DTMF digit.
 func (m *menu) digit(k byte, now time.Time) action {
 	m.last = now
+	waiting := !m.waitingSince.IsZero() || !m.inquiredAt.IsZero()
 	switch {
 	case k == '*':
-		early := !m.waitingSince.IsZero()
-		m.pin, m.waitingSince = "", time.Time{}
-		if early && m.tries >= maxTries {
+		if m.clear(); waiting && m.tries >= maxTries {
 			return action{say: prompts.Tries, end: true}
 		}
 		return action{say: prompts.Code}
-	case !m.waitingSince.IsZero():
+	case waiting:
 	case k == '#':
 		if m.pin == "" {
 			if open := m.find(""); open != nil {
@@ -81,12 +89,25 @@ func (m *menu) digit(k byte, now time.Time) action {
 			return action{say: prompts.Code}
 		}
 		return m.check(now)
-	case k >= '0' && k <= '9' && len(m.pin) < registry.MaxPINLength:
+	case k >= '0' && k <= '9' && len(m.pin) < config.MaxPINLength:
 		if m.pin += string(k); len(m.pin) == m.longest() {
 			return m.check(now)
 		}
 	}
 	return action{}
+}
+
+// clear discards the PIN.
+func (m *menu) clear() {
+	m.endInquiry()
+	m.pin, m.waitingSince, m.counted = "", time.Time{}, false
+}
+
+func (m *menu) endInquiry() {
+	if m.inquiry != nil {
+		m.inquiry.stop()
+	}
+	m.inquiry, m.inquiredAt = nil, time.Time{}
 }
 
 func (m *menu) check(now time.Time) action {
@@ -100,10 +121,22 @@ func (m *menu) check(now time.Time) action {
 		return a
 	}
 	m.wrong(now)
-	m.notBefore = now.Add(wrongPINDelay << m.tries)
+	m.counted, m.notBefore = true, now.Add(wrongPINDelay<<m.tries)
 	m.tries++
+	if m.inquire != nil {
+		if m.inquiry = m.inquire(m.pin); m.inquiry != nil {
+			m.inquiredAt = now
+			return action{}
+		}
+	}
+	return m.unknown(now)
+}
+
+// unknown tells the caller that the PIN matches no meeting.
+func (m *menu) unknown(now time.Time) action {
+	m.inquiredAt = time.Time{}
 	if m.wait == 0 {
-		m.pin = ""
+		m.clear()
 		if m.tries >= maxTries {
 			return action{say: prompts.Tries, end: true}
 		}
@@ -120,8 +153,15 @@ func (m *menu) lookUp(now time.Time) (a action, known bool) {
 	if rule == nil && m.admit != nil {
 		rule, hold, known = m.admit(m.pin)
 	}
+	if rule != nil || known {
+		m.endInquiry()
+	}
 	switch {
 	case rule != nil:
+		if m.counted {
+			m.counted = false
+			m.forgive(now)
+		}
 		return action{rule: rule}, true
 	case !known:
 		return action{}, false
@@ -138,6 +178,13 @@ func (m *menu) lookUp(now time.Time) (a action, known bool) {
 
 // tick handles timeouts and checks whether the meeting that the caller is waiting for has started.
 func (m *menu) tick(now time.Time) action {
+	if !m.inquiredAt.IsZero() {
+		a, known := m.lookUp(now)
+		if !known && (m.inquiry.failed.Load() || now.Sub(m.inquiredAt) >= inquiryTimeout) {
+			return m.unknown(now)
+		}
+		return a
+	}
 	if !m.waitingSince.IsZero() {
 		switch a, known := m.lookUp(now); {
 		case known:

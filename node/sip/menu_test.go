@@ -27,6 +27,7 @@ func newConversation(rules ...*livekit.SIPDispatchRuleInfo) *conversation {
 		find:    func(code string) *livekit.SIPDispatchRuleInfo { return ann.choose(withPIN(c.rules, code)) },
 		allowed: func(now time.Time) bool { return c.limiter.allowed(ann, now) },
 		wrong:   func(now time.Time) { c.limiter.recordFailure(ann, now) },
+		forgive: func(now time.Time) { c.limiter.forgive(ann, now) },
 	}
 	c.record(c.start(c.now))
 	return c

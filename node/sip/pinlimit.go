@@ -60,3 +60,10 @@ func (g *pinLimiter) recordFailure(c caller, now time.Time) {
 	limiter.Take(key, now)
 	g.trunks.Take(c.trunk, now)
 }
+
+// forgive reverses recordFailure for a PIN whose meeting has started since.
+func (g *pinLimiter) forgive(c caller, now time.Time) {
+	limiter, key := g.callerLimit(c)
+	limiter.Refund(key, now)
+	g.trunks.Refund(c.trunk, now)
+}

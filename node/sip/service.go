@@ -41,6 +41,7 @@ type Service struct {
 	clips         map[prompts.Name]dsp.Clip
 	authenticator authenticator
 	pinLimiter    *pinLimiter
+	hookLimiter   *hookLimiter
 	callLimit     int
 	counts        counts
 	dialed        dialed
@@ -77,7 +78,7 @@ func New(d feature.Deps) (*Service, error) {
 		deps: d, cfg: d.Config.SIP, registry: registry.New(d.Store, d.Config, d.Destinations, d.Log), callLimit: callLimit(d.Config),
 		tickets: store.NewTable[*livekit.SIPDispatchRuleInfo](d.Store, ticketKind, nil),
 		calls:   make(map[string]*call), ended: make(chan struct{}), wake: make(chan struct{}, 1), authenticator: newAuthenticator(rand.Text()),
-		pinLimiter: newPINLimiter(), resolver: net.DefaultResolver,
+		pinLimiter: newPINLimiter(), hookLimiter: newHookLimiter(time.Now()), resolver: net.DefaultResolver,
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
 	leases := register.NewLeases(d.Store) // every node declares every table

@@ -21,13 +21,17 @@ const (
 	blockedPIN                      // the PIN was not checked because of too many unknown PINs
 	outboundAnswered                // an outbound call was answered
 	unanswered                      // an outbound call was not answered
+	hookAccepted                    // the PIN hook reported that it has created a rule
+	hookRejected                    // the PIN hook has no meeting for the PIN
+	hookFailed                      // a request to the PIN hook got no response, or an unexpected one
+	hookDelayed                     // a request to the PIN hook had to wait for the rate limit
 	numOutcomes
 )
 
 // outcomeLabels are metric label values and must not change.
 var outcomeLabels = [numOutcomes]string{
 	"joined", "left", "unacknowledged", "malformed", "unknown_trunk", "wrong_password", "busy", "unknown_code", "blocked_code",
-	"answered", "unanswered",
+	"answered", "unanswered", "hook_accepted", "hook_rejected", "hook_failed", "hook_delayed",
 }
 
 type counts [numOutcomes]atomic.Uint64

@@ -35,6 +35,16 @@ func (k *Keyed) Exhausted(key string, now time.Time) bool {
 // Take reports whether the key is within its limit, and counts the event if so.
 func (k *Keyed) Take(key string, now time.Time) bool { return k.TakeN(key, 1, now) }
 
+// Refund reverses one Take.
+func (k *Keyed) Refund(key string, now time.Time) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if b, known := k.buckets[key]; known {
+		b.level = max(0, b.Level(int64(now.Sub(k.epoch)), k.Rate)-1)
+		k.buckets[key] = b
+	}
+}
+
 // TakeN is like Take for n events or bytes. It counts all of them or none.
 func (k *Keyed) TakeN(key string, n int, now time.Time) bool {
 	k.mu.Lock()

@@ -18,9 +18,6 @@ import (
 	"maille/proto/livekit"
 )
 
-// MaxPINLength is the maximum length of a PIN, in digits.
-const MaxPINLength = 32
-
 func invalid(format string, args ...any) error {
 	return status.Errorf(codes.InvalidArgument, format, args...)
 }
@@ -32,8 +29,8 @@ func (r *Registry) checkRule(rule *livekit.SIPDispatchRuleInfo) error {
 		return invalid("the rule does not specify a room: set rule.dispatch_rule_direct.room_name")
 	case len(RoomOf(rule)) > state.MaxName:
 		return invalid("the room name or prefix is longer than %d bytes", state.MaxName)
-	case len(pinOf(rule)) > MaxPINLength:
-		return invalid("pin is longer than %d digits", MaxPINLength)
+	case len(pinOf(rule)) > config.MaxPINLength:
+		return invalid("pin is longer than %d digits", config.MaxPINLength)
 	}
 	return cmp.Or(
 		CheckParticipant(rule.Metadata, rule.Attributes), r.checkRoomConfig(rule), r.CheckMedia(rule.Media),
