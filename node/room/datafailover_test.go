@@ -178,6 +178,16 @@ func TestOmittedDataTrackChannel(t *testing.T) {
 	}
 }
 
+// From protocol 18, the Rust core creates its channels with fixed stream IDs, which are consecutive.
+func TestOmittedNegotiatedDataTrackChannel(t *testing.T) {
+	state := &livekit.SyncState{DataChannels: []*livekit.DataChannelInfo{{Label: "_lossy", Id: 101}, {Label: "_reliable", Id: 100}}}
+	q := quirks.Of(&livekit.ClientInfo{Sdk: livekit.ClientInfo_PYTHON, Protocol: 18}, true)
+	want := map[rtc.Channel]uint16{rtc.Reliable: 100, rtc.Lossy: 101, rtc.DataTrack: 102}
+	if got := channelsOf(state, livekit.SignalTarget_PUBLISHER, q); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
 // Ann receives the first of Bob's tracks. Her request for the second was lost with her socket.
 func TestLostDataRequestIsRepeated(t *testing.T) {
 	for sdk, wantAlias := range map[livekit.ClientInfo_SDK]bool{

@@ -295,11 +295,15 @@ func channelsOf(s *livekit.SyncState, target livekit.SignalTarget, q quirks.Quir
 			}
 		}
 	}
-	// The client and the node both open the data track channel right after the lossy one, and each side uses every
-	// second ID (RFC 8832 section 6).
 	lossy, hasLossy := out[rtc.Lossy]
 	_, listed := out[rtc.DataTrack]
-	if q.Has(quirks.OmitsDataTrackChannel) && hasLossy && !listed && lossy <= maxChannelID-2 {
+	switch {
+	case listed || !hasLossy || !q.Has(quirks.OmitsDataTrackChannel):
+	case lossy == negotiatedChannels[rtc.Lossy]:
+		out[rtc.DataTrack] = negotiatedChannels[rtc.DataTrack]
+	case lossy <= maxChannelID-2:
+		// In-band, the client and the node both open the data track channel right after the lossy one, and each side
+		// uses every second ID (RFC 8832 section 6).
 		out[rtc.DataTrack] = lossy + 2
 	}
 	return out
