@@ -69,7 +69,9 @@ type Session struct {
 	History []byte `json:"history,omitempty"`
 	// Tracks lists the SIDs of the participant's published tracks.
 	Tracks []string `json:"tracks,omitempty"`
-	// Codecs describes how the client encodes those tracks, because the client does not resend this when it resumes. It
+	// MutedTracks lists those that are muted. It is nil if that is unknown, as in the tokens of v1.4.0 and earlier.
+	MutedTracks []string `json:"mutedTracks,omitzero"`
+	// Codecs describes how the client encodes its tracks, because the client does not resend this when it resumes. It
 	// is a protobuf-encoded livekit.ParticipantInfo that contains only the SID and codecs of each track.
 	Codecs []byte `json:"codecs,omitempty"`
 	// DataTracks lists the SIDs of the participant's data tracks.

@@ -270,6 +270,7 @@ func (p *Participant) Current() *auth.Claims {
 	delete(c.Attributes, livekit.NodeAttribute)
 	c.Session = &auth.Session{Room: p.room.Sid(), Sid: p.info.Sid, Version: p.info.Version, Joined: p.info.JoinedAtMs}
 	c.Session.Tracks, c.Session.Codecs = p.token.sessionTracks()
+	c.Session.MutedTracks = p.token.sessionMutes()
 	c.Session.DataTracks, c.Session.DataChoices = p.token.sessionDataTracks(), p.data.Choices()
 	c.Session.VideoLimits = p.subscriber.VideoLimits()
 	c.Session.Fence, c.Session.Origin, c.Session.History = p.joinedNS, p.history.Origin, changelog.ForToken(p.history)

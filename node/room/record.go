@@ -200,6 +200,7 @@ func (p *Participant) reclaim() bool {
 		changelog.Merge(p.history, p.info, own.Member)
 		p.room.setNodeAttribute(p.info.Attributes)
 	}
+	p.publisher.AdoptMutes(tokenMutes(c.Session))
 	p.version = max(p.version, uint64(c.Session.Version))
 	p.raiseFence()
 	return true

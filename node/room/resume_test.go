@@ -28,7 +28,7 @@ func (s *testRoom) publish(identity string, info *livekit.TrackInfo) *track.Trac
 	s.t.Cleanup(tr.Close)
 	_ = s.room.call(func() {
 		p, cid := s.room.local[identity].publisher, "cid-"+info.Sid
-		if !p.Continue(&livekit.TrackPublishedResponse{Cid: cid, Track: info}, nil, nil) {
+		if !p.Continue(&livekit.TrackPublishedResponse{Cid: cid, Track: info}, nil, nil, info.Muted) {
 			s.t.Errorf("%s cannot publish %s", identity, info.Sid)
 		}
 		p.Started(rtc.Published{Sid: relay.TrackID(info.Sid), Cid: cid, SdpCid: cid, Mime: info.MimeType, Encodings: 1, Track: tr})

@@ -237,6 +237,7 @@ func (p *Participant) tick() {
 	p.subscriber.SelectAudio()
 	if p.conn != nil {
 		p.publisher.TellKnown()
+		p.publisher.RecoverUnmutes()
 		p.publisher.RestartProbe()
 		p.publisher.FollowShedding()
 	}

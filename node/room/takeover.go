@@ -186,8 +186,14 @@ func (p *Participant) rebuild(s *livekit.SyncState) {
 	if p.takeover.offered {
 		p.takeover.deadline = p.room.env.Now().Add(takeoverTimeout)
 	}
+	mutes := p.acknowledgedMutes()
 	for _, t := range s.GetPublishTracks() {
-		if known, own := p.takeover.tracks[t.GetTrack().GetSid()]; !own || !p.publisher.Continue(t, known, p.takeover.codecs) {
+		known, own := p.takeover.tracks[t.GetTrack().GetSid()]
+		muted, acknowledged := mutes[t.GetTrack().GetSid()]
+		if !acknowledged {
+			muted = t.GetTrack().GetMuted()
+		}
+		if !own || !p.publisher.Continue(t, known, p.takeover.codecs, muted) {
 			p.room.log.Info("client migrated with a track that it does not own", "identity", p.identity, "track", t.GetTrack().GetSid())
 			p.room.remove(p, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
 			return

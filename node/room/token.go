@@ -16,6 +16,7 @@ type sessionToken struct {
 	participant *Participant
 
 	tracks []string // track sids in the latest token
+	muted  []string // those of them that are muted
 	codecs []byte   // track codecs in the latest token
 	layout string   // see auth.Session.Layout
 	// dataTracks, dataChoices and videoLimits are those of the latest token.
@@ -61,12 +62,12 @@ func (st *sessionToken) sessionDataTracks() (sids []string) {
 	return sids
 }
 
-// check sends a new token if the client's tracks, data track subscriptions or video limits have changed since its
-// latest one was issued.
+// check sends a new token if the client's tracks, mutes, data track subscriptions or video limits have changed since
+// its latest one was issued.
 func (st *sessionToken) check() {
 	st.unchecked = false
 	sids, codecs := st.sessionTracks()
-	if !slices.Equal(sids, st.tracks) || !bytes.Equal(codecs, st.codecs) ||
+	if !slices.Equal(sids, st.tracks) || !bytes.Equal(codecs, st.codecs) || !slices.Equal(st.sessionMutes(), st.muted) ||
 		!slices.Equal(st.sessionDataTracks(), st.dataTracks) ||
 		!maps.Equal(st.participant.data.Choices(), st.dataChoices) ||
 		!maps.Equal(st.participant.subscriber.VideoLimits(), st.videoLimits) {
@@ -77,7 +78,7 @@ func (st *sessionToken) check() {
 func (st *sessionToken) refresh() {
 	p := st.participant
 	c := p.Current()
-	st.tracks, st.codecs = c.Session.Tracks, c.Session.Codecs
+	st.tracks, st.muted, st.codecs = c.Session.Tracks, c.Session.MutedTracks, c.Session.Codecs
 	st.dataTracks, st.dataChoices, st.videoLimits = c.Session.DataTracks, c.Session.DataChoices, c.Session.VideoLimits
 	p.write(&livekit.SignalResponse{Message: &livekit.SignalResponse_RefreshToken{RefreshToken: p.room.env.Token(c)}})
 }

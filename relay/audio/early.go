@@ -1,6 +1,8 @@
 package audio
 
 import (
+	"sync/atomic"
+
 	"maille/relay"
 	"maille/relay/fifo"
 )
@@ -26,6 +28,9 @@ type earlyAudio struct {
 	stragglers int   // audible packets since the mute that are not held
 	// disproved is set once the client has kept sending audio while it was muted.
 	disproved bool
+	// afterSilence counts the audible packets since the muted track's silence ended, whether they are held or not.
+	afterSilence  int
+	soundsUnmuted atomic.Bool // see Gate.SoundsUnmuted
 }
 
 // hold retains p and returns true if it may have been sent after an unmute.
@@ -36,6 +41,14 @@ func (e *earlyAudio) hold(p *relay.Packet, muted bool) bool {
 	}
 	e.expire(p.Arrived)
 	starts := audible && p.HasLevel && (previous == 0 || p.Arrived-previous >= mutedSilence)
+	switch {
+	case !muted:
+		e.afterSilence = 0
+	case starts || audible && e.afterSilence > 0:
+		if e.afterSilence = min(e.afterSilence+1, maxStragglers+1); e.afterSilence > maxStragglers {
+			e.soundsUnmuted.Store(true)
+		}
+	}
 	switch {
 	case !muted || e.disproved:
 		e.stragglers = 0
@@ -71,6 +84,10 @@ func (e *earlyAudio) discard() {
 // ExpectSilence declares that the publisher's client silences its microphone when it mutes, which enables Hold. It must
 // be called before the gate is used.
 func (g *Gate) ExpectSilence() { g.early = new(earlyAudio) }
+
+// SoundsUnmuted reports whether a muted track has ended its silence, and has carried audio since the last call. It needs
+// ExpectSilence, and may be called from any goroutine.
+func (g *Gate) SoundsUnmuted() bool { return g.early != nil && g.early.soundsUnmuted.Swap(false) }
 
 // Hold implements track.Holder.
 func (g *Gate) Hold(p *relay.Packet) bool { return g.early != nil && g.early.hold(p, g.muted.Load()) }

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/room/changelog"
+	"maille/node/room/quirks"
 	"maille/proto/livekit"
 	roompb "maille/proto/room"
 )
@@ -69,6 +70,7 @@ func (p *Publisher) Mute(sid string, muted bool) bool {
 	if pub == nil {
 		return false
 	}
+	pub.muteUnsure = false
 	c := proto.CloneOf(p.remoteMute(pub))
 	switch {
 	case c == nil || c.Confirmed && c.On == muted:
@@ -87,6 +89,49 @@ func (p *Publisher) Mute(sid string, muted bool) bool {
 		p.p.Record(c)
 	}
 	return true
+}
+
+// MutedSids returns the sorted sids of the muted tracks. The result is never nil.
+func (p *Publisher) MutedSids() []string {
+	sids := []string{}
+	for _, pub := range p.all() {
+		if pub.info.Muted {
+			sids = append(sids, pub.info.Sid)
+		}
+	}
+	slices.Sort(sids)
+	return sids
+}
+
+// AdoptMutes applies the mute states that a later owner of the session has acknowledged, by sid. The caller must call
+// RestoreMutes afterwards, and report the change.
+func (p *Publisher) AdoptMutes(states map[string]bool) {
+	for _, pub := range p.all() {
+		if muted, ok := states[pub.info.Sid]; ok && muted != pub.info.Muted {
+			p.setMuted(pub, muted, false)
+		}
+	}
+}
+
+// doubtMute notes that the client has lost a socket, and perhaps a request to unmute that it will not repeat.
+func (p *Publisher) doubtMute(pub *publication) {
+	pub.muteUnsure = pub.info.Muted && p.p.Quirks().Has(quirks.LosesMutes)
+	pub.soundsUnmuted() // forgets earlier audio, which the client may have muted again
+}
+
+func (pub *publication) soundsUnmuted() bool {
+	return len(pub.variants) > 0 && pub.variants[0].gate != nil && pub.variants[0].gate.SoundsUnmuted()
+}
+
+// RecoverUnmutes unmutes the microphones that a client with quirks.LosesMutes has switched on while it had no working
+// socket. Such a client sends only digital silence while it is muted. A remote mute ends only on request.
+// RecoverUnmutes must be called periodically.
+func (p *Publisher) RecoverUnmutes() {
+	for _, pub := range p.published {
+		if pub.muteUnsure && !p.remoteMute(pub).GetOn() && pub.soundsUnmuted() {
+			p.Mute(pub.info.Sid, false)
+		}
+	}
 }
 
 func (p *Publisher) setMuted(pub *publication, muted, blocked bool) {

@@ -38,6 +38,7 @@ type publication struct {
 	counters       rating.Counters // values at the last quality rating
 	blocked        bool            // muted remotely, so not even agents and recorders receive its audio
 	mutedAt        time.Time       // when the client was last asked to apply a remote mute
+	muteUnsure     bool            // a mute request may have been lost; see RecoverUnmutes
 }
 
 // variant is one codec of a publication. Its relay track exists from the start and is available to all nodes. Clients
@@ -233,6 +234,7 @@ func (p *Publisher) RepeatQualities() {
 
 func (p *Publisher) Resumed() {
 	for _, pub := range p.published {
+		p.doubtMute(pub)
 		if pub.known && pub.qualityUpdate != nil {
 			p.p.Tell(pub.qualityUpdate)
 		}

@@ -18,8 +18,8 @@ import (
 
 // Continue restores a track of a client that is migrating from another node, keeping its sid. known is the track's info
 // from the roster, if any. Otherwise the client's own description is used, with the codecs from its token (see
-// SessionCodecs). Continue returns false if the track cannot belong to the client.
-func (p *Publisher) Continue(t *livekit.TrackPublishedResponse, known *livekit.TrackInfo, sessionCodecs []byte) bool {
+// SessionCodecs). muted replaces the mute state of both. Continue returns false if the track cannot belong to the client.
+func (p *Publisher) Continue(t *livekit.TrackPublishedResponse, known *livekit.TrackInfo, sessionCodecs []byte, muted bool) bool {
 	claimed := t.GetTrack()
 	if t.GetCid() == "" || len(t.Cid) > MaxName || len(p.pending) >= maxPending {
 		return false
@@ -35,7 +35,7 @@ func (p *Publisher) Continue(t *livekit.TrackPublishedResponse, known *livekit.T
 		}
 	}
 	info := proto.Clone(known).(*livekit.TrackInfo)
-	info.Muted = claimed.Muted
+	info.Muted = muted
 	if !mayPublish(p.p.Info().Permission, info.Source) {
 		p.p.Tell(&livekit.TrackUnpublishedResponse{TrackSid: info.Sid})
 		return true
@@ -48,6 +48,7 @@ func (p *Publisher) Continue(t *livekit.TrackPublishedResponse, known *livekit.T
 	}
 	p.pending[t.Cid] = pub
 	p.restoreMute(pub)
+	p.doubtMute(pub)
 	return true
 }
 

@@ -11,7 +11,7 @@ import (
 	"maille/proto/livekit"
 )
 
-type Quirk uint32
+type Quirk uint64
 
 const (
 	// FixedCertificate: pion (Go SDK) and Firefox only accept the first DTLS certificate, whereas libwebrtc repeats the
@@ -63,15 +63,16 @@ const (
 	// stops reading at a close frame and waits for the SDK to close its side, which it does only at its ping timeout. The
 	// node therefore closes the connection without a close frame, which OkHttp reports immediately.
 	IgnoresCloseFrame
-	// RejoinsOnLeave: the Flutter SDK rejoins after a LeaveRequest even if its action is RESUME. The Rust core takes
-	// the closing of the socket that follows for a second failure, even if it closes the socket itself, and then
-	// rejoins immediately or at its next failure. Both resume if the node only closes the socket.
+	// RejoinsOnLeave: the Flutter SDK rejoins after a LeaveRequest even if its action is RESUME. Before livekit-ffi
+	// 0.19, the Rust core takes the closing of the socket that follows for a second failure, even if it closes the
+	// socket itself, and then rejoins immediately or at its next failure. Both resume if the node only closes the socket.
 	RejoinsOnLeave
 	// FragileResume: the Rust core rejoins if its socket closes while it resumes. A migration or a shutdown therefore
 	// waits for ResumeSettleTime after a resume.
 	FragileResume
 	// OmitsDataTrackChannel: the sync_state of the Rust core lists no data track channel, although the client keeps
-	// using it. The node derives its stream ID from that of the lossy channel.
+	// using it. The node derives its stream ID from that of the lossy channel, which also shows whether the channels
+	// are negotiated or were opened in-band.
 	OmitsDataTrackChannel
 	// DropsUnlisted: when its resume ends, the Rust core (from livekit-ffi 0.12.73) reports as departed everyone who
 	// was in no update since the resume began, and aborts their streams and RPCs. Its first roster must therefore be
@@ -82,6 +83,10 @@ const (
 	// application does not notice (from livekit-ffi 0.12.69; before, it sees a new track). After a resume, the node
 	// therefore renames the tracks that the client does not receive, and renames them back.
 	LosesDataRequests
+	// LosesMutes: the Rust core does not repeat a mute request that was lost with its socket, nor does it correct the
+	// mute state in its own participant updates, as the other SDKs do. After a resume, the node therefore takes audio
+	// on a microphone that the client had muted for a request to unmute it.
+	LosesMutes
 	// SyncAfterConnect: the Swift SDK sends its sync_state only while its subscriber transport is connected. After a node
 	// failure it may therefore need an offer first, so its token describes the m-lines that this offer must contain.
 	SyncAfterConnect
@@ -166,7 +171,7 @@ var table = []struct {
 	{RejoinsOnLeave | FragileResume | OmitsDataTrackChannel, func(c *livekit.ClientInfo, _ bool) bool {
 		return UsesRustCore(c)
 	}},
-	{DropsUnlisted | LosesDataRequests, func(c *livekit.ClientInfo, _ bool) bool { return UsesRustCore(c) }},
+	{DropsUnlisted | LosesDataRequests | LosesMutes, func(c *livekit.ClientInfo, _ bool) bool { return UsesRustCore(c) }},
 	{SyncAfterConnect, func(c *livekit.ClientInfo, single bool) bool {
 		return !single && c.GetSdk() == livekit.ClientInfo_SWIFT
 	}},

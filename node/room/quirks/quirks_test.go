@@ -11,7 +11,7 @@ func TestQuirks(t *testing.T) {
 	web := QuietAfterRejoin | ForgetsVideoLimits | ShortResend | DepartureBySid | IgnoresFirstLeave
 	webKit := FreshSections | NoAV1
 	old := StreamIsTrack | KnowsSids | AnswersAreFailures
-	const rust = RejoinsOnLeave | FragileResume | OmitsDataTrackChannel | DropsUnlisted | LosesDataRequests
+	const rust = RejoinsOnLeave | FragileResume | OmitsDataTrackChannel | DropsUnlisted | LosesDataRequests | LosesMutes
 	for _, tt := range []struct {
 		name   string
 		client *livekit.ClientInfo
