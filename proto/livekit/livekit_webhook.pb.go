@@ -23,6 +23,65 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// A room outlives its nodes, so it only ends by deletion or after a timeout.
+type RoomEndReason int32
+
+const (
+	RoomEndReason_ROOM_END_UNKNOWN         RoomEndReason = 0
+	RoomEndReason_ROOM_END_API_DELETE      RoomEndReason = 1
+	RoomEndReason_ROOM_END_IDLE_TIMEOUT    RoomEndReason = 2
+	RoomEndReason_ROOM_END_SERVER_SHUTDOWN RoomEndReason = 3
+	RoomEndReason_ROOM_END_SUPERSEDED      RoomEndReason = 4
+	RoomEndReason_ROOM_END_OPEN_FAILED     RoomEndReason = 5
+)
+
+// Enum value maps for RoomEndReason.
+var (
+	RoomEndReason_name = map[int32]string{
+		0: "ROOM_END_UNKNOWN",
+		1: "ROOM_END_API_DELETE",
+		2: "ROOM_END_IDLE_TIMEOUT",
+		3: "ROOM_END_SERVER_SHUTDOWN",
+		4: "ROOM_END_SUPERSEDED",
+		5: "ROOM_END_OPEN_FAILED",
+	}
+	RoomEndReason_value = map[string]int32{
+		"ROOM_END_UNKNOWN":         0,
+		"ROOM_END_API_DELETE":      1,
+		"ROOM_END_IDLE_TIMEOUT":    2,
+		"ROOM_END_SERVER_SHUTDOWN": 3,
+		"ROOM_END_SUPERSEDED":      4,
+		"ROOM_END_OPEN_FAILED":     5,
+	}
+)
+
+func (x RoomEndReason) Enum() *RoomEndReason {
+	p := new(RoomEndReason)
+	*p = x
+	return p
+}
+
+func (x RoomEndReason) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (RoomEndReason) Descriptor() protoreflect.EnumDescriptor {
+	return file_livekit_livekit_webhook_proto_enumTypes[0].Descriptor()
+}
+
+func (RoomEndReason) Type() protoreflect.EnumType {
+	return &file_livekit_livekit_webhook_proto_enumTypes[0]
+}
+
+func (x RoomEndReason) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use RoomEndReason.Descriptor instead.
+func (RoomEndReason) EnumDescriptor() ([]byte, []int) {
+	return file_livekit_livekit_webhook_proto_rawDescGZIP(), []int{0}
+}
+
 // An event that occurred in a room.
 type WebhookEvent struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -35,8 +94,10 @@ type WebhookEvent struct {
 	EgressInfo  *EgressInfo            `protobuf:"bytes,9,opt,name=egress_info,json=egressInfo,proto3" json:"egress_info,omitempty"`
 	IngressInfo *IngressInfo           `protobuf:"bytes,10,opt,name=ingress_info,json=ingressInfo,proto3" json:"ingress_info,omitempty"`
 	// Deprecated: Marked as deprecated in livekit/livekit_webhook.proto.
-	NumDropped    int32 `protobuf:"varint,11,opt,name=num_dropped,json=numDropped,proto3" json:"num_dropped,omitempty"`
-	Job           *Job  `protobuf:"bytes,12,opt,name=job,proto3" json:"job,omitempty"`
+	NumDropped int32 `protobuf:"varint,11,opt,name=num_dropped,json=numDropped,proto3" json:"num_dropped,omitempty"`
+	Job        *Job  `protobuf:"bytes,12,opt,name=job,proto3" json:"job,omitempty"`
+	// Only in room_finished.
+	RoomEndReason RoomEndReason `protobuf:"varint,13,opt,name=room_end_reason,json=roomEndReason,proto3,enum=livekit.RoomEndReason" json:"room_end_reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -142,11 +203,18 @@ func (x *WebhookEvent) GetJob() *Job {
 	return nil
 }
 
+func (x *WebhookEvent) GetRoomEndReason() RoomEndReason {
+	if x != nil {
+		return x.RoomEndReason
+	}
+	return RoomEndReason_ROOM_END_UNKNOWN
+}
+
 var File_livekit_livekit_webhook_proto protoreflect.FileDescriptor
 
 const file_livekit_livekit_webhook_proto_rawDesc = "" +
 	"\n" +
-	"\x1dlivekit/livekit_webhook.proto\x12\alivekit\x1a\x1blivekit/livekit_agent.proto\x1a\x1clivekit/livekit_egress.proto\x1a\x1dlivekit/livekit_ingress.proto\x1a\x1clivekit/livekit_models.proto\"\x90\x03\n" +
+	"\x1dlivekit/livekit_webhook.proto\x12\alivekit\x1a\x1blivekit/livekit_agent.proto\x1a\x1clivekit/livekit_egress.proto\x1a\x1dlivekit/livekit_ingress.proto\x1a\x1clivekit/livekit_models.proto\"\xd0\x03\n" +
 	"\fWebhookEvent\x12\x14\n" +
 	"\x05event\x18\x01 \x01(\tR\x05event\x12!\n" +
 	"\x04room\x18\x02 \x01(\v2\r.livekit.RoomR\x04room\x12:\n" +
@@ -161,7 +229,15 @@ const file_livekit_livekit_webhook_proto_rawDesc = "" +
 	" \x01(\v2\x14.livekit.IngressInfoR\vingressInfo\x12#\n" +
 	"\vnum_dropped\x18\v \x01(\x05B\x02\x18\x01R\n" +
 	"numDropped\x12\x1e\n" +
-	"\x03job\x18\f \x01(\v2\f.livekit.JobR\x03jobB\x1eZ\x1cmaille/proto/livekit;livekitb\x06proto3"
+	"\x03job\x18\f \x01(\v2\f.livekit.JobR\x03job\x12>\n" +
+	"\x0froom_end_reason\x18\r \x01(\x0e2\x16.livekit.RoomEndReasonR\rroomEndReason*\xaa\x01\n" +
+	"\rRoomEndReason\x12\x14\n" +
+	"\x10ROOM_END_UNKNOWN\x10\x00\x12\x17\n" +
+	"\x13ROOM_END_API_DELETE\x10\x01\x12\x19\n" +
+	"\x15ROOM_END_IDLE_TIMEOUT\x10\x02\x12\x1c\n" +
+	"\x18ROOM_END_SERVER_SHUTDOWN\x10\x03\x12\x17\n" +
+	"\x13ROOM_END_SUPERSEDED\x10\x04\x12\x18\n" +
+	"\x14ROOM_END_OPEN_FAILED\x10\x05B\x1eZ\x1cmaille/proto/livekit;livekitb\x06proto3"
 
 var (
 	file_livekit_livekit_webhook_proto_rawDescOnce sync.Once
@@ -175,28 +251,31 @@ func file_livekit_livekit_webhook_proto_rawDescGZIP() []byte {
 	return file_livekit_livekit_webhook_proto_rawDescData
 }
 
+var file_livekit_livekit_webhook_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_livekit_livekit_webhook_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
 var file_livekit_livekit_webhook_proto_goTypes = []any{
-	(*WebhookEvent)(nil),    // 0: livekit.WebhookEvent
-	(*Room)(nil),            // 1: livekit.Room
-	(*ParticipantInfo)(nil), // 2: livekit.ParticipantInfo
-	(*TrackInfo)(nil),       // 3: livekit.TrackInfo
-	(*EgressInfo)(nil),      // 4: livekit.EgressInfo
-	(*IngressInfo)(nil),     // 5: livekit.IngressInfo
-	(*Job)(nil),             // 6: livekit.Job
+	(RoomEndReason)(0),      // 0: livekit.RoomEndReason
+	(*WebhookEvent)(nil),    // 1: livekit.WebhookEvent
+	(*Room)(nil),            // 2: livekit.Room
+	(*ParticipantInfo)(nil), // 3: livekit.ParticipantInfo
+	(*TrackInfo)(nil),       // 4: livekit.TrackInfo
+	(*EgressInfo)(nil),      // 5: livekit.EgressInfo
+	(*IngressInfo)(nil),     // 6: livekit.IngressInfo
+	(*Job)(nil),             // 7: livekit.Job
 }
 var file_livekit_livekit_webhook_proto_depIdxs = []int32{
-	1, // 0: livekit.WebhookEvent.room:type_name -> livekit.Room
-	2, // 1: livekit.WebhookEvent.participant:type_name -> livekit.ParticipantInfo
-	3, // 2: livekit.WebhookEvent.track:type_name -> livekit.TrackInfo
-	4, // 3: livekit.WebhookEvent.egress_info:type_name -> livekit.EgressInfo
-	5, // 4: livekit.WebhookEvent.ingress_info:type_name -> livekit.IngressInfo
-	6, // 5: livekit.WebhookEvent.job:type_name -> livekit.Job
-	6, // [6:6] is the sub-list for method output_type
-	6, // [6:6] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	2, // 0: livekit.WebhookEvent.room:type_name -> livekit.Room
+	3, // 1: livekit.WebhookEvent.participant:type_name -> livekit.ParticipantInfo
+	4, // 2: livekit.WebhookEvent.track:type_name -> livekit.TrackInfo
+	5, // 3: livekit.WebhookEvent.egress_info:type_name -> livekit.EgressInfo
+	6, // 4: livekit.WebhookEvent.ingress_info:type_name -> livekit.IngressInfo
+	7, // 5: livekit.WebhookEvent.job:type_name -> livekit.Job
+	0, // 6: livekit.WebhookEvent.room_end_reason:type_name -> livekit.RoomEndReason
+	7, // [7:7] is the sub-list for method output_type
+	7, // [7:7] is the sub-list for method input_type
+	7, // [7:7] is the sub-list for extension type_name
+	7, // [7:7] is the sub-list for extension extendee
+	0, // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_livekit_livekit_webhook_proto_init() }
@@ -213,13 +292,14 @@ func file_livekit_livekit_webhook_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_livekit_livekit_webhook_proto_rawDesc), len(file_livekit_livekit_webhook_proto_rawDesc)),
-			NumEnums:      0,
+			NumEnums:      1,
 			NumMessages:   1,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_livekit_livekit_webhook_proto_goTypes,
 		DependencyIndexes: file_livekit_livekit_webhook_proto_depIdxs,
+		EnumInfos:         file_livekit_livekit_webhook_proto_enumTypes,
 		MessageInfos:      file_livekit_livekit_webhook_proto_msgTypes,
 	}.Build()
 	File_livekit_livekit_webhook_proto = out.File

@@ -80,17 +80,17 @@ func (r *rooms) follow(s *state.State, leader string, now time.Time) {
 		}
 		r.stored = nil
 		for name := range r.open {
-			r.change(name, s.Room(name), now)
+			r.change(name, s, now)
 		}
 	}
 	for before, after := range s.ChangedRooms(r.last) {
-		r.change(cmp.Or(before, after).Name, after, now)
+		r.change(cmp.Or(before, after).Name, s, now)
 	}
 	r.last = s
 }
 
-func (r *rooms) change(name string, after *meshpb.Room, now time.Time) {
-	before := r.open[name]
+func (r *rooms) change(name string, s *state.State, now time.Time) {
+	before, after := r.open[name], s.Room(name)
 	if before.GetSid() == after.GetSid() && before.GetEpoch() == after.GetEpoch() {
 		if after != nil {
 			r.open[name] = after
@@ -98,17 +98,31 @@ func (r *rooms) change(name string, after *meshpb.Room, now time.Time) {
 		return
 	}
 	if before != nil {
-		r.emit(events.RoomFinished, before, now)
+		finished := roomEvent(events.RoomFinished, before)
+		finished.RoomEndReason = endReason(before, s)
+		r.emit(finished, now)
 	}
 	if after != nil && (r.leader == r.self || now.Sub(time.UnixMilli(after.CreatedMs)) < events.RepeatWindow) {
-		r.emit(events.RoomStarted, after, now)
+		r.emit(roomEvent(events.RoomStarted, after), now)
 	}
 	r.set(name, after)
 }
 
-func (r *rooms) emit(name string, record *meshpb.Room, now time.Time) {
+// endReason relies on a deletion committing its tombstone before it removes the record. Only a deletion past the quota
+// of tombstones has none.
+func endReason(record *meshpb.Room, s *state.State) livekit.RoomEndReason {
+	if s.RoomDeleted(record.Sid) {
+		return livekit.RoomEndReason_ROOM_END_API_DELETE
+	}
+	return livekit.RoomEndReason_ROOM_END_IDLE_TIMEOUT
+}
+
+func roomEvent(name string, record *meshpb.Room) *livekit.WebhookEvent {
 	// The ID includes the epoch, because a room that timed out behind a partition starts again with the same sid.
-	e := &livekit.WebhookEvent{Event: name, Id: events.ID(name, fmt.Sprint(record.Sid, " ", record.Epoch)), Room: room.Describe(record)}
+	return &livekit.WebhookEvent{Event: name, Id: events.ID(name, fmt.Sprint(record.Sid, " ", record.Epoch)), Room: room.Describe(record)}
+}
+
+func (r *rooms) emit(e *livekit.WebhookEvent, now time.Time) {
 	switch {
 	case r.leader == r.self:
 		r.events.Publish(e)
