@@ -120,6 +120,9 @@ broken-test: build ## check that maille bench fails on broken deployments, and p
 install-test: $(NODE_MODULES) ## install the Debian package on three systemd machines, following the manual and the program's messages, and upgrade it (5 min)
 	@deploy/install-test.sh
 
+drift-test: protocol-test ## find what nodes do not know of the checkouts MEET=DIRECTORY and LIVEKIT='DIRECTORY...' (see "Make a release" in CONTRIBUTING.md)
+	@status=0; go run ./bench/drift '$(MEET)' $(LIVEKIT) || status=1; node bench/e2e/protocol/meet.mjs '$(MEET)' && exit $$status
+
 # Steps of acceptance groups.
 GENERATED := proto node/web/page/client/messages.js bench/e2e/test/testdata node/web/assets/bundles
 generated: generate
