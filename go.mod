@@ -43,6 +43,7 @@ require (
 	github.com/nyaruka/phonenumbers/v2 v2.1.2
 	github.com/pion/datachannel v1.6.4
 	github.com/pion/dtls/v3 v3.1.16
+	github.com/pion/dtls/v4 v4.0.5
 	github.com/pion/ice/v4 v4.4.14
 	github.com/pion/interceptor v0.1.54
 	github.com/pion/logging v0.2.4

@@ -16,7 +16,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pion/dtls/v3"
+	"github.com/pion/dtls/v4"
+	"github.com/pion/dtls/v4/pkg/crypto/ciphersuite"
 
 	"maille/node/rtc/srtp"
 )
@@ -26,6 +27,11 @@ const certificateLifetime = 10 * 365 * 24 * time.Hour
 // flightInterval is the first retransmission timeout of a DTLS flight, which then doubles. pion's default is 1 s. A lite
 // agent cannot measure the RTT beforehand, and on a slower path the only cost is a duplicate datagram.
 const flightInterval = 200 * time.Millisecond
+
+// handshakeMTU is the largest handshake datagram in bytes. A hybrid key share makes a flight take two datagrams at pion's
+// default of 1200 as well, and pion never retries with smaller ones. This size leaves room in the minimum IPv6 MTU for a
+// tunnel and for a TURN indication, which carries the handshake until a channel is bound.
+const handshakeMTU = 1000
 
 // certificate is a self-signed DTLS certificate.
 type certificate struct {
@@ -94,26 +100,30 @@ func (t *transport) newDTLS(a *agreement) (*dtls.Conn, error) {
 	}
 	shared := []dtls.Option{
 		dtls.WithCertificates(t.peer.cert.Certificate),
-		dtls.WithCipherSuites(dtls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, dtls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384),
+		dtls.WithCipherSuites(ciphersuite.TLS_AES_128_GCM_SHA256, ciphersuite.TLS_AES_256_GCM_SHA384,
+			ciphersuite.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, ciphersuite.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384),
 		dtls.WithSRTPProtectionProfiles(profiles...),
 		dtls.WithInsecureSkipVerify(true), // certificates are self-signed, so the fingerprint replaces a CA
 		dtls.WithVerifyPeerCertificate(func(chain [][]byte, _ [][]*x509.Certificate) error { return a.verify(chain) }),
 		dtls.WithFlightInterval(flightInterval),
+		dtls.WithMTU(handshakeMTU),
 		dtls.WithLoggerFactory(e.pionLog),
 	}
 	if a.client {
-		var options []dtls.ClientOption
+		options := offerGroups(a.eager)
 		for _, o := range shared {
 			options = append(options, o)
 		}
-		return dtls.ClientWithOptions(t.records, t.records.LocalAddr(), options...)
+		return dtls.Client(t.records, t.records.LocalAddr(), options...)
 	}
 	// A HelloVerifyRequest would cost a round trip, and ICE has already authenticated the address.
-	options := []dtls.ServerOption{dtls.WithClientAuth(dtls.RequireAnyClientCert), dtls.WithInsecureSkipVerifyHello(true)}
+	options := []dtls.ServerOption{
+		dtls.WithClientAuth(dtls.RequireAnyClientCert), dtls.WithInsecureSkipVerifyHello(true), dtls.WithEllipticCurves(groups...),
+	}
 	for _, o := range shared {
 		options = append(options, o)
 	}
-	return dtls.ServerWithOptions(t.records, t.records.LocalAddr(), options...)
+	return dtls.Server(t.records, t.records.LocalAddr(), options...)
 }
 
 // handshake performs the DTLS handshake and sets the SRTP keys (RFC 5764 section 4.2).
@@ -135,7 +145,8 @@ func (t *transport) handshake(conn *dtls.Conn, a *agreement) error {
 		return err
 	}
 	if a.client {
-		t.records.endHandshake() // the server sends the last flight
+		t.records.endHandshake() // the server's last flight has arrived, and the ACK of DTLS 1.3 is encrypted
 	}
+	locked(&t.mu, func() { t.keyExchange = keyExchangeOf(&state) })
 	return t.peer.media.SetKeys(profile, material, !a.client)
 }

@@ -13,14 +13,37 @@ import (
 	"maille/node/rtc/rtpio"
 )
 
-// DTLS 1.2 records (RFC 6347 section 4.1).
+// The records of DTLS 1.2 (RFC 6347 section 4.1), and the plaintext records of DTLS 1.3.
 const (
 	recordHeader     = 13
 	typeChangeCipher = 20 // the lowest content type
 	typeAlert        = 21
 	typeHandshake    = 22
-	typeData         = 23 // the highest content type without extensions
+	typeData         = 23
+	typeACK          = 26 // DTLS 1.3 only
 )
+
+// The first byte of an encrypted DTLS 1.3 record (RFC 9147 section 4). Its unified header hides the content type.
+const (
+	unifiedMask      = 0xf0 // includes the flag for a connection ID, which the node never negotiates
+	unifiedBits      = 0x20
+	unifiedLongSeq   = 0x08 // the sequence number has two bytes instead of one
+	unifiedHasLength = 0x04 // otherwise the record fills the datagram
+	unifiedEpoch     = 0x03 // the lowest bits of the epoch
+	firstDataEpoch   = 3    // the encrypted handshake has epoch 2
+)
+
+// isPlaintext reports whether a record without a unified header has epoch 0.
+func isPlaintext(rec []byte) bool { return binary.BigEndian.Uint16(rec[3:]) == 0 }
+
+// isUnified reports whether a record or datagram starts with a unified header.
+func isUnified(b []byte) bool { return b[0]&unifiedMask == unifiedBits }
+
+// needsDataKeys reports whether a record or datagram from the start of a connection uses the keys for application data.
+// A later KeyUpdate changes the epoch.
+func needsDataKeys(b []byte) bool {
+	return b[0] == typeData || isUnified(b) && b[0]&unifiedEpoch == firstDataEpoch
+}
 
 // recordBacklog is how many bytes of records may wait for decryption: a full SCTP receive window, and as much again for
 // the headers of small messages. Further records are dropped.
@@ -53,7 +76,7 @@ func (c *recordConn) put(b []byte, secured bool, now int64) (why rejection.Reaso
 		if rec, rest, ok = split(rest); !ok || !plausible(rec, secured) {
 			return rejection.Packet, false
 		}
-		if rec[0] != typeData {
+		if mayBeData := rec[0] == typeData || secured && isUnified(rec); !mayBeData {
 			locked(&c.mu, func() { ok = c.handshakes.Take(rec[0] == typeAlert, now) })
 		}
 		if !ok {
@@ -67,7 +90,10 @@ func (c *recordConn) put(b []byte, secured bool, now int64) (why rejection.Reaso
 // plausible reports whether a record can occur at this stage. Anyone can forge a plaintext record, so after the
 // handshake only those are allowed that occur in a retransmission of the last flight.
 func plausible(rec []byte, secured bool) bool {
-	plaintext := binary.BigEndian.Uint16(rec[3:]) == 0 // the epoch
+	if isUnified(rec) {
+		return true
+	}
+	plaintext := isPlaintext(rec)
 	switch rec[0] {
 	case typeHandshake:
 		return true
@@ -77,6 +103,8 @@ func plausible(rec []byte, secured bool) bool {
 		return !secured || !plaintext
 	case typeData:
 		return secured && !plaintext
+	case typeACK:
+		return !secured && plaintext
 	}
 	return false
 }
@@ -87,12 +115,22 @@ func (c *recordConn) endHandshake() { locked(&c.mu, c.handshakes.Done) }
 // isDTLS distinguishes DTLS records from the other packets on the connection (RFC 7983 section 7).
 func isDTLS(b []byte) bool { return len(b) > 0 && b[0] >= typeChangeCipher && b[0] < 64 }
 
-// split returns the first record of a datagram and the remaining bytes. ok is false if there is no complete record.
+// split returns the first record of a non-empty datagram and the remaining bytes. ok is false if there is no complete
+// record.
 func split(b []byte) (rec, rest []byte, ok bool) {
-	if len(b) < recordHeader {
+	header := recordHeader
+	if isUnified(b) {
+		if b[0]&unifiedHasLength == 0 {
+			return b, nil, true
+		}
+		if header = 4; b[0]&unifiedLongSeq != 0 {
+			header++
+		}
+	}
+	if len(b) < header {
 		return nil, nil, false
 	}
-	n := recordHeader + int(binary.BigEndian.Uint16(b[11:]))
+	n := header + int(binary.BigEndian.Uint16(b[header-2:])) // every header ends with the length
 	if n > len(b) {
 		return nil, nil, false
 	}
@@ -110,6 +148,12 @@ func (c *recordConn) ReadFrom(b []byte) (int, net.Addr, error) {
 func (c *recordConn) WriteTo(b []byte, _ net.Addr) (int, error) {
 	c.write(b)
 	return len(b), nil
+}
+
+// WriteToNonBlock implements netctx.NonBlockWritePacketConn, which saves pion a context for every record.
+func (c *recordConn) WriteToNonBlock(b []byte, to net.Addr) (n int, done bool, err error) {
+	n, err = c.WriteTo(b, to)
+	return n, true, err
 }
 
 func (c *recordConn) LocalAddr() net.Addr               { return noAddr }

@@ -40,10 +40,12 @@ func TestNoDataWithoutKeys(t *testing.T) {
 		return ok
 	}
 	for name, b := range map[string][]byte{
-		"encrypted data":        {typeData, 0xfe, 0xfd, 0, 1, 0, 0, 0, 0, 0, 1, 0, 1, 0},
-		"data in the clear":     {typeData, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1, 0},
-		"a record past the end": {typeHandshake, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 0, 1, 0, 9, 0},
-		"records of DTLS 1.3":   {47, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0},
+		"encrypted data":                {typeData, 0xfe, 0xfd, 0, 1, 0, 0, 0, 0, 0, 1, 0, 1, 0},
+		"data in the clear":             {typeData, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1, 0},
+		"a record past the end":         {typeHandshake, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 0, 1, 0, 9, 0},
+		"a connection ID":               {0x3f, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0},
+		"half a unified header":         {0x2e, 0, 0, 0},
+		"a unified record past the end": {0x2e, 0, 0, 0, 2, 0},
 		"data behind a handshake": {
 			typeHandshake, 0xfe, 0xfd, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0,
 			typeData, 0xfe, 0xfd, 0, 1, 0, 0, 0, 0, 0, 1, 0, 1, 0,

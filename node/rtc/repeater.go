@@ -18,9 +18,9 @@ const (
 )
 
 // repeater sends the datagrams that complete a connection's setup a second time, after flightInterval. Losing one would
-// otherwise cost a second: DTLS has no timer for its last flight, and pion's initial SCTP timeout is not configurable.
-// The copies are identical, so the client's replay protection discards those that it does not need (RFC 6347 section
-// 4.1.2.6).
+// otherwise cost a second: DTLS has no timer for the server's last flight (in DTLS 1.3, an ACK), and pion's initial SCTP
+// timeout is not configurable. The copies are identical, so the client's replay protection discards those that it does
+// not need (RFC 6347 section 4.1.2.6).
 type repeater struct {
 	mu      sync.Mutex // guards the fields below
 	count   int
@@ -35,7 +35,7 @@ type repetition struct {
 
 // sent records a DTLS datagram, and returns when to call due.
 func (r *repeater) sent(b []byte, now int64) (next int64) {
-	if b[0] != typeChangeCipher && b[0] != typeData {
+	if b[0] != typeChangeCipher && !needsDataKeys(b) {
 		return rtpio.Never
 	}
 	r.mu.Lock()

@@ -1,6 +1,7 @@
 package rtc
 
 import (
+	"encoding/binary"
 	"net/netip"
 	"sync"
 	"time"
@@ -39,20 +40,24 @@ type Path struct {
 type pathMeter struct {
 	mu         sync.Mutex // guards the fields below
 	path       Path
-	flightAt   int64 // when the DTLS flight with the node's certificate was first sent
+	flightAt   int64 // when the node's latest plaintext handshake message was first sent
+	nextSeq    int   // the message_seq that follows that message
 	reportedAt int64 // when a receiver report last yielded an RTT
 	sum        time.Duration
 	count      int // measurements in sum, since the last takeMean
 }
 
-// sentHandshake is called with each DTLS datagram that starts with a handshake record. In both roles, the handshake
-// completes one round trip after the first message that is not a ClientHello.
+// sentHandshake is called with each DTLS datagram that starts with a handshake record. In both roles and both
+// versions, the handshake completes one round trip after the node's last plaintext message.
 func (m *pathMeter) sentHandshake(b []byte, now int64) {
-	const clientHello = 1
+	if !isPlaintext(b) {
+		return
+	}
+	seq := int(binary.BigEndian.Uint16(b[recordHeader+4:])) // it follows the message's type and length
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.flightAt == 0 && len(b) > recordHeader && b[recordHeader] != clientHello {
-		m.flightAt = now
+	if seq >= m.nextSeq {
+		m.flightAt, m.nextSeq = now, seq+1
 	}
 }
 

@@ -13,17 +13,27 @@ import (
 	"maille/node/rtc/budget"
 )
 
-// sctpMTU is the largest SCTP packet in bytes. With the DTLS, UDP and IPv6 headers and a TURN channel header, it fills
-// the minimum IPv6 MTU of 1280.
+// sctpMTU is the largest SCTP packet in bytes. With the DTLS 1.2, UDP and IPv6 headers and a TURN channel header, it
+// fills the minimum IPv6 MTU of 1280. DTLS 1.3 adds 15 bytes less.
 const sctpMTU = 1191
 
 // errChunks is the reason for closing a client that keeps exceeding the SCTP limits.
 var errChunks = errors.New("rtc: client exceeded the SCTP limits")
 
-// sctpBudget applies budget.SCTP to one association.
+// errPostHandshake is the reason for closing a client that exceeds budget.Replies.
+var errPostHandshake = errors.New("rtc: client sent too many DTLS messages after the handshake")
+
+// sctpBudget applies budget.SCTP to one association, and budget.Replies to the DTLS connection beneath it.
 type sctpBudget struct {
-	mu   sync.Mutex // guards sctp
-	sctp budget.SCTP
+	mu      sync.Mutex // guards the fields below
+	sctp    budget.SCTP
+	replies budget.Replies
+}
+
+// allowsDatagram is called with each encrypted DTLS 1.3 datagram that the node sends.
+func (b *sctpBudget) allowsDatagram(now int64) (ok bool) {
+	locked(&b.mu, func() { ok = b.replies.Take(now) })
+	return ok
 }
 
 // read is called with the size of each message that was read from a channel.
@@ -84,6 +94,7 @@ func (c *sctpConn) Write(b []byte) (int, error) {
 		t.heartbeats.sent(b)
 		t.budget.mu.Lock()
 		defer t.budget.mu.Unlock()
+		t.budget.replies.ExpectData()
 		if !t.budget.sctp.Idle() {
 			t.budget.sctp.Out(b)
 		}

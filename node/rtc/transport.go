@@ -46,12 +46,13 @@ type transport struct {
 	routeMu sync.Mutex   // guards routed
 	routed  icelite.Path // the path that media is sent on
 
-	mu         sync.Mutex // guards the fields below; lock order: Peer.mu, then mu
-	agreed     *agreement // nil before the client's first description
-	started    bool       // run has been started
-	maxMessage uint32     // the largest message that the client accepts, in bytes
-	early      [][]byte   // see maxEarlyPackets
-	abort      func()     // ends the SCTP association; nil before it is established
+	mu          sync.Mutex // guards the fields below; lock order: Peer.mu, then mu
+	agreed      *agreement // nil before the client's first description
+	started     bool       // run has been started
+	maxMessage  uint32     // the largest message that the client accepts, in bytes
+	early       [][]byte   // see maxEarlyPackets
+	abort       func()     // ends the SCTP association; nil before it is established
+	keyExchange KeyExchange
 }
 
 // agreement holds what the first offer/answer exchange fixes for the lifetime of the connection.
@@ -106,7 +107,7 @@ func (t *transport) apply(remote sdp.Transport, offer bool) {
 }
 
 // agree chooses the DTLS role (RFC 8842 section 5). Given the choice, the node is the server, because the server
-// selects the SRTP profile, and browsers would select the more expensive one.
+// selects the key exchange group and the SRTP profile, and browsers would select the more expensive profile.
 func agree(remote sdp.Transport, offer bool, o Options) *agreement {
 	eager := offer && remote.Setup == sdp.ActPass && o.EagerHandshake
 	return &agreement{fingerprint: remote.Fingerprint, eager: eager, client: eager || remote.Setup == sdp.Passive || offer && remote.Setup == ""}
@@ -236,11 +237,15 @@ func (t *transport) sendDTLS(b []byte) {
 	if t.silent.Load() {
 		return
 	}
+	now := t.peer.engine.now()
 	if b[0] == typeHandshake {
-		t.meter.sentHandshake(b, t.peer.engine.now())
+		t.meter.sentHandshake(b, now)
+	} else if isUnified(b) && !t.budget.allowsDatagram(now) {
+		t.peer.refuse(rejection.Record)
+		t.peer.startClose(errPostHandshake)
 	}
 	t.ice.Write(b)
-	t.peer.jobs.repeat.RunAt(t.repeats.sent(b, t.peer.engine.now()))
+	t.peer.jobs.repeat.RunAt(t.repeats.sent(b, now))
 }
 
 func (t *transport) repeatDTLS(now int64) (next int64) { return t.repeats.due(now, t.ice.Write) }
@@ -262,7 +267,7 @@ func (t *transport) receiveDTLS(b []byte, on icelite.Path, now int64) {
 		t.ice.Used(on, now) // nothing can be authenticated yet, and the reply must take a path that works
 	}
 	t.source.arrived(on, now)
-	if b[0] != typeData || !t.holdEarly(b) {
+	if !needsDataKeys(b) || !t.holdEarly(b) {
 		t.queueDTLS(b, t.secured.Load(), now)
 	}
 }

@@ -11,8 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/pion/dtls/v3"
-	"github.com/pion/dtls/v3/pkg/crypto/selfsign"
+	"github.com/pion/dtls/v4"
+	"github.com/pion/dtls/v4/pkg/crypto/elliptic"
+	"github.com/pion/dtls/v4/pkg/crypto/selfsign"
 	"github.com/pion/logging"
 	"github.com/pion/sctp"
 	"github.com/pion/srtp/v3"
@@ -82,8 +83,9 @@ func (t *transport) start() {
 func (t *transport) run(ctx context.Context) {
 	const profile = srtp.ProtectionProfileAeadAes128Gcm
 	c, silent := t.peer, &logging.DefaultLoggerFactory{DefaultLogLevel: logging.LogLevelDisabled}
-	conn := must(dtls.ClientWithOptions(recordConn{c.socket, t}, t.remote, dtls.WithCertificates(certificate()), dtls.WithInsecureSkipVerify(true),
-		dtls.WithSRTPProtectionProfiles(dtls.SRTP_AEAD_AES_128_GCM), dtls.WithLoggerFactory(silent)))
+	conn := must(dtls.Client(recordConn{c.socket, t}, t.remote, dtls.WithCertificates(certificate()), dtls.WithInsecureSkipVerify(true),
+		dtls.WithSRTPProtectionProfiles(dtls.SRTP_AEAD_AES_128_GCM), dtls.WithEllipticCurves(elliptic.X25519MLKEM768, elliptic.X25519),
+		dtls.WithLoggerFactory(silent)))
 	defer conn.Close()
 	if conn.HandshakeContext(ctx) != nil {
 		return
