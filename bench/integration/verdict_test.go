@@ -108,8 +108,8 @@ func TestSessionRecordsItsConnection(t *testing.T) {
 		time.Sleep(time.Second)
 
 		s := c.recorded("alone")["idle"]
-		got := fmt.Sprintln(s.Client.Sdk, s.Prefix, s.Transport, s.EntryNode, s.Node, s.Placement, s.Resumes, s.LeaveReason)
-		if want := "go 10.1.0.0/24 udp paris lyon hint 1 CLIENT_INITIATED\n"; got != want {
+		got := fmt.Sprintln(s.Client.Sdk, s.Prefix, s.Transport, s.DtlsVersion, s.KeyExchange, s.EntryNode, s.Node, s.Placement, s.Resumes, s.LeaveReason)
+		if want := "go 10.1.0.0/24 udp 1.2 X25519 paris lyon hint 1 CLIENT_INITIATED\n"; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 		if len(s.JoinSteps) != 4 || s.JoinSteps[2].DurationMs < 40 || s.JoinSteps[3].DurationMs < 40 {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -38,10 +39,10 @@ func printRoom(w io.Writer, s *adminpb.RoomShowResponse) error {
 		fmt.Fprintf(w, "node %s did not respond; its data is missing below\n", n)
 	}
 	fmt.Fprintln(w)
-	if err := table(w, "PARTICIPANT NODE REGION STATE PUBLISHED SUBSCRIBED BANDWIDTH", func(row func(...any)) {
+	if err := table(w, "PARTICIPANT NODE REGION STATE PUBLISHED SUBSCRIBED BANDWIDTH DTLS KEY-EXCHANGE", func(row func(...any)) {
 		for _, n := range s.Nodes {
 			for _, p := range n.Participants {
-				row(p.Identity, n.Node, n.Region, p.State, p.Published, p.Subscribed, formatBandwidth(p))
+				row(p.Identity, n.Node, n.Region, p.State, p.Published, p.Subscribed, formatBandwidth(p), cmp.Or(p.DtlsVersion, "-"), cmp.Or(p.KeyExchange, "-"))
 			}
 		}
 	}); err != nil {

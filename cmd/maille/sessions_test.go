@@ -46,7 +46,7 @@ func (historyNode) ShowSession(_ context.Context, req *sessionspb.ShowRequest) (
 	}
 	res.Session = &sessionspb.Session{
 		Sid: req.Sid, Identity: hostile, LeaveReason: "CLIENT_INITIATED", Client: &sessionspb.Client{Sdk: "JS", Version: "2.25", Os: hostile},
-		JoinSteps: []*sessionspb.JoinStep{{Name: "ice", DurationMs: 40}}, Legs: []*sessionspb.Leg{{Node: "paris", Placement: "region hint"}},
+		JoinSteps: []*sessionspb.JoinStep{{Name: "ice", DurationMs: 40}}, Legs: []*sessionspb.Leg{{Node: "paris", Placement: "region hint", DtlsVersion: "1.3", KeyExchange: "X25519MLKEM768"}},
 	}
 	for range 720 {
 		res.Samples = append(res.Samples, &sessionspb.Sample{})
@@ -82,7 +82,7 @@ func TestSessionsOutput(t *testing.T) {
 		{"--identity nobody", "SESSION", []string{"no sessions found", "turned off on nice", "release on metz", "may not leave reunion"}},
 		{"--since soon", "PA_0", []string{`error: --since: "soon" is not a time`}},
 		{"show PA_0", "join failure", []string{
-			"client JS 2.25, restart", "ice 40ms", "region hint", "CLIENT_INITIATED", "worst of 30 samples", "POOR 80ms 0% / 30.5% 900 / 120 150 low / high", "history of lyon",
+			"client JS 2.25, restart", "ice 40ms", "1.3 X25519MLKEM768 region hint", "CLIENT_INITIATED", "worst of 30 samples", "POOR 80ms 0% / 30.5% 900 / 120 150 low / high", "history of lyon",
 		}},
 		{"show PA_0 --all", "worst of", []string{"downlink"}},
 		{"show PA_9 --json", "{", []string{`error: session "PA_9" not found`, "history of lyon"}},

@@ -82,9 +82,10 @@ func printSessionFacts(w io.Writer, s *sessionspb.Session) {
 
 func printLegs(w io.Writer, s *sessionspb.Session) error {
 	fmt.Fprintln(w)
-	return table(w, "FROM NODE REGION ENTRY-NODE NETWORK TRANSPORT WHY-THIS-NODE", func(row func(...any)) {
+	return table(w, "FROM NODE REGION ENTRY-NODE NETWORK TRANSPORT DTLS KEY-EXCHANGE WHY-THIS-NODE", func(row func(...any)) {
 		for _, l := range s.Legs {
-			row(timeOfDay(l.StartMs), l.Node, l.Region, cmp.Or(l.EntryNode, "-"), cmp.Or(l.Prefix, "-"), cmp.Or(l.Transport, "-"), cmp.Or(l.Placement, "-"))
+			row(timeOfDay(l.StartMs), l.Node, l.Region, cmp.Or(l.EntryNode, "-"), cmp.Or(l.Prefix, "-"), cmp.Or(l.Transport, "-"),
+				cmp.Or(l.DtlsVersion, "-"), cmp.Or(l.KeyExchange, "-"), cmp.Or(l.Placement, "-"))
 		}
 	})
 }

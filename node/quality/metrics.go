@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"maille/node/quality/connevent"
+	"maille/node/rtc"
 	sessionspb "maille/proto/sessions"
 )
 
@@ -35,6 +36,7 @@ func joinOutcome(e connevent.Event) string {
 type Metrics struct {
 	rtt                         prometheus.Histogram
 	joins, seconds, poorSeconds *prometheus.CounterVec
+	keyExchanges                *prometheus.CounterVec
 }
 
 // NewMetrics returns metrics that are all zero, because rate() misses the first increase of a series that was absent.
@@ -46,7 +48,15 @@ func NewMetrics() *Metrics {
 		}
 		return c
 	}
+	keyExchanges := prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "maille_session_key_exchanges_total",
+		Help: "Sessions whose media connected to this node, after a join or a move, by DTLS version and key exchange. Only X25519MLKEM768 is post-quantum.",
+	}, []string{"dtls_version", "key_exchange"})
+	for _, k := range rtc.KeyExchanges() {
+		keyExchanges.WithLabelValues(k.Version, k.Group)
+	}
 	return &Metrics{
+		keyExchanges: keyExchanges,
 		rtt: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "maille_client_rtt_seconds", Help: "RTT between this node and its clients on the media path, sampled every 5 s for each client.",
 			Buckets: []float64{0.005, 0.01, 0.02, 0.035, 0.05, 0.075, 0.1, 0.15, 0.2, 0.3, 0.6, 1.2},
@@ -77,7 +87,7 @@ func (m *Metrics) Describe(ch chan<- *prometheus.Desc) { prometheus.DescribeByCo
 
 // Collect implements prometheus.Collector.
 func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
-	for _, c := range []prometheus.Collector{m.rtt, m.joins, m.seconds, m.poorSeconds} {
+	for _, c := range []prometheus.Collector{m.rtt, m.joins, m.seconds, m.poorSeconds, m.keyExchanges} {
 		c.Collect(ch)
 	}
 }

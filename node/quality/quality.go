@@ -26,6 +26,9 @@ func New(d feature.Deps) (*Service, error) {
 }
 
 func (s *Service) observe(e connevent.Event) {
+	if e.Kind == connevent.Connected {
+		s.metrics.keyExchanges.WithLabelValues(e.KeyExchange.Version, e.KeyExchange.Group).Inc()
+	}
 	if e.Kind == connevent.Sampled {
 		s.metrics.addSample(e.Sample)
 		s.recent.add(e.At, e.Sample)

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"maille/node/quality/connevent"
+	"maille/node/rtc"
 	"maille/node/signal"
 	sessionspb "maille/proto/sessions"
 )
@@ -25,12 +26,13 @@ var (
 func TestMetrics(t *testing.T) {
 	s := &Service{metrics: NewMetrics()}
 	join, takeover := new(signal.Join), &signal.Join{Reconnect: true}
+	hybrid := rtc.KeyExchange{Version: "1.3", Group: "X25519MLKEM768"}
 	for _, e := range []connevent.Event{
 		{Kind: connevent.Joined, Join: join},
 		{Kind: connevent.Refused, Join: join},
-		{Kind: connevent.Connected, Join: join},
-		{Kind: connevent.Connected, Join: takeover},
-		{Kind: connevent.Sampled, Join: join, Sample: good},
+		{Kind: connevent.Connected, Join: join, KeyExchange: hybrid},
+		{Kind: connevent.Connected, Join: takeover, KeyExchange: hybrid},
+		{Kind: connevent.Sampled, Join: join, Sample: good, KeyExchange: hybrid},
 		{Kind: connevent.Sampled, Join: takeover, Sample: poor},
 		{Kind: connevent.Sampled, Join: join, Sample: &sessionspb.Sample{DurationMs: 1500, Quality: sessionspb.Quality_FAIR, Cause: sessionspb.Cause_UPLINK}},
 		{Kind: connevent.Ended, Join: join, Stalled: true, Connected: true},
@@ -47,6 +49,7 @@ func TestMetrics(t *testing.T) {
 		`joins_total{outcome="connected"} 1`, `joins_total{outcome="failed"} 1`, `joins_total{outcome="abandoned"} 2`,
 		`seconds_total{quality="good"} 5`, `seconds_total{quality="fair"} 1.5`, `seconds_total{quality="poor"} 5`,
 		`poor_seconds_total{cause="speaker_uplink"} 5`, `poor_seconds_total{cause="uplink"} 0`, `rtt_seconds_sum 0.25`, `rtt_seconds_count 1`,
+		`exchanges_total{dtls_version="1.3",key_exchange="X25519MLKEM768"} 2`, `exchanges_total{dtls_version="1.2",key_exchange="X25519"} 0`,
 	} {
 		if !strings.Contains(scrape.Body.String(), want+"\n") {
 			t.Errorf("no %s in:\n%s", want, scrape.Body)

@@ -72,8 +72,13 @@ func (o *observation) publish(kind connevent.Kind, reason string, sample *sessio
 	r.env.Observe(connevent.Event{
 		Kind: kind, At: time.Now(), Started: steps.Placed, Join: o.join, Sid: p.info.Sid, RoomSid: r.Sid(), Regions: r.regions(),
 		Negotiated: p.sub.Negotiated(), Connected: p.session.Active, Stalled: p.attempt.Stalled,
-		Path: p.sub.Path(), Steps: steps, Sample: sample, Reason: reason,
+		Path: p.sub.Path(), KeyExchange: p.keyExchange(), Steps: steps, Sample: sample, Reason: reason,
 	})
+}
+
+// keyExchange returns the weaker result of the participant's DTLS handshakes.
+func (p *Participant) keyExchange() rtc.KeyExchange {
+	return p.sub.KeyExchange().Weaker(p.pub.KeyExchange())
 }
 
 func (o *observation) sendInitialPing() {

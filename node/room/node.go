@@ -75,9 +75,9 @@ func (r *Room) Show() *adminpb.NodeRoom {
 	const bits = 8
 	_ = r.call(func() {
 		for _, p := range r.local {
-			path := p.sub.Bandwidth()
+			path, keys := p.sub.Bandwidth(), p.keyExchange()
 			out.Participants = append(out.Participants, &adminpb.ParticipantStatus{
-				EstimateBps: path.Estimate * bits, Short: path.Short,
+				EstimateBps: path.Estimate * bits, Short: path.Short, DtlsVersion: keys.Version, KeyExchange: keys.Group,
 				Identity: p.identity, Sid: p.info.Sid, Name: shortName(p.info), State: strings.ToLower(p.info.State.String()),
 				Published: uint32(len(p.publisher.Published())), Subscribed: uint32(p.subscriber.Count()),
 			})

@@ -2787,15 +2787,18 @@ func (x *NodeRoom) GetTracks() []*TrackStatus {
 }
 
 type ParticipantStatus struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Identity      string                 `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
-	Sid           string                 `protobuf:"bytes,2,opt,name=sid,proto3" json:"sid,omitempty"`
-	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
-	State         string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
-	Published     uint32                 `protobuf:"varint,5,opt,name=published,proto3" json:"published,omitempty"`
-	Subscribed    uint32                 `protobuf:"varint,6,opt,name=subscribed,proto3" json:"subscribed,omitempty"`
-	EstimateBps   float64                `protobuf:"fixed64,7,opt,name=estimate_bps,json=estimateBps,proto3" json:"estimate_bps,omitempty"` // estimated capacity of the path to the client; 0 if unknown
-	Short         bool                   `protobuf:"varint,8,opt,name=short,proto3" json:"short,omitempty"`                                 // the client receives less video than it subscribed to because of limited bandwidth
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Identity    string                 `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
+	Sid         string                 `protobuf:"bytes,2,opt,name=sid,proto3" json:"sid,omitempty"`
+	Name        string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	State       string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
+	Published   uint32                 `protobuf:"varint,5,opt,name=published,proto3" json:"published,omitempty"`
+	Subscribed  uint32                 `protobuf:"varint,6,opt,name=subscribed,proto3" json:"subscribed,omitempty"`
+	EstimateBps float64                `protobuf:"fixed64,7,opt,name=estimate_bps,json=estimateBps,proto3" json:"estimate_bps,omitempty"` // estimated capacity of the path to the client; 0 if unknown
+	Short       bool                   `protobuf:"varint,8,opt,name=short,proto3" json:"short,omitempty"`                                 // the client receives less video than it subscribed to because of limited bandwidth
+	// As in maille.sessions.Session. Both are empty without a connected WebRTC client.
+	DtlsVersion   string `protobuf:"bytes,9,opt,name=dtls_version,json=dtlsVersion,proto3" json:"dtls_version,omitempty"`
+	KeyExchange   string `protobuf:"bytes,10,opt,name=key_exchange,json=keyExchange,proto3" json:"key_exchange,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2884,6 +2887,20 @@ func (x *ParticipantStatus) GetShort() bool {
 		return x.Short
 	}
 	return false
+}
+
+func (x *ParticipantStatus) GetDtlsVersion() string {
+	if x != nil {
+		return x.DtlsVersion
+	}
+	return ""
+}
+
+func (x *ParticipantStatus) GetKeyExchange() string {
+	if x != nil {
+		return x.KeyExchange
+	}
+	return ""
 }
 
 type TrackStatus struct {
@@ -3477,7 +3494,7 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x12C\n" +
 	"\fparticipants\x18\x03 \x03(\v2\x1f.maille.admin.ParticipantStatusR\fparticipants\x121\n" +
-	"\x06tracks\x18\x04 \x03(\v2\x19.maille.admin.TrackStatusR\x06tracks\"\xe2\x01\n" +
+	"\x06tracks\x18\x04 \x03(\v2\x19.maille.admin.TrackStatusR\x06tracks\"\xa8\x02\n" +
 	"\x11ParticipantStatus\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x10\n" +
 	"\x03sid\x18\x02 \x01(\tR\x03sid\x12\x12\n" +
@@ -3488,7 +3505,10 @@ const file_admin_admin_proto_rawDesc = "" +
 	"subscribed\x18\x06 \x01(\rR\n" +
 	"subscribed\x12!\n" +
 	"\festimate_bps\x18\a \x01(\x01R\vestimateBps\x12\x14\n" +
-	"\x05short\x18\b \x01(\bR\x05short\"\xce\x03\n" +
+	"\x05short\x18\b \x01(\bR\x05short\x12!\n" +
+	"\fdtls_version\x18\t \x01(\tR\vdtlsVersion\x12!\n" +
+	"\fkey_exchange\x18\n" +
+	" \x01(\tR\vkeyExchange\"\xce\x03\n" +
 	"\vTrackStatus\x12\x10\n" +
 	"\x03sid\x18\x01 \x01(\tR\x03sid\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x12\n" +

@@ -168,6 +168,9 @@ type Session struct {
 	Placement string `protobuf:"bytes,20,opt,name=placement,proto3" json:"placement,omitempty"`                  // why the node was chosen
 	Prefix    string `protobuf:"bytes,21,opt,name=prefix,proto3" json:"prefix,omitempty"`                        // the client's network: a /24 for IPv4, a /48 for IPv6
 	Transport string `protobuf:"bytes,22,opt,name=transport,proto3" json:"transport,omitempty"`                  // such as udp, tcp or turn
+	// The DTLS handshake that the media keys come from. Of two peer connections, it is the weaker one.
+	DtlsVersion string `protobuf:"bytes,31,opt,name=dtls_version,json=dtlsVersion,proto3" json:"dtls_version,omitempty"` // 1.2 or 1.3
+	KeyExchange string `protobuf:"bytes,32,opt,name=key_exchange,json=keyExchange,proto3" json:"key_exchange,omitempty"` // such as X25519, or X25519MLKEM768, which is post-quantum
 	// The next fields are accumulated from the samples.
 	Totals   *Totals    `protobuf:"bytes,23,opt,name=totals,proto3" json:"totals,omitempty"`
 	Findings []*Finding `protobuf:"bytes,24,rep,name=findings,proto3" json:"findings,omitempty"` // longest first
@@ -368,6 +371,20 @@ func (x *Session) GetPrefix() string {
 func (x *Session) GetTransport() string {
 	if x != nil {
 		return x.Transport
+	}
+	return ""
+}
+
+func (x *Session) GetDtlsVersion() string {
+	if x != nil {
+		return x.DtlsVersion
+	}
+	return ""
+}
+
+func (x *Session) GetKeyExchange() string {
+	if x != nil {
+		return x.KeyExchange
 	}
 	return ""
 }
@@ -655,6 +672,8 @@ type Leg struct {
 	Prefix        string                 `protobuf:"bytes,7,opt,name=prefix,proto3" json:"prefix,omitempty"`
 	Transport     string                 `protobuf:"bytes,8,opt,name=transport,proto3" json:"transport,omitempty"`
 	LeaveReason   string                 `protobuf:"bytes,9,opt,name=leave_reason,json=leaveReason,proto3" json:"leave_reason,omitempty"`
+	DtlsVersion   string                 `protobuf:"bytes,10,opt,name=dtls_version,json=dtlsVersion,proto3" json:"dtls_version,omitempty"`
+	KeyExchange   string                 `protobuf:"bytes,11,opt,name=key_exchange,json=keyExchange,proto3" json:"key_exchange,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -748,6 +767,20 @@ func (x *Leg) GetTransport() string {
 func (x *Leg) GetLeaveReason() string {
 	if x != nil {
 		return x.LeaveReason
+	}
+	return ""
+}
+
+func (x *Leg) GetDtlsVersion() string {
+	if x != nil {
+		return x.DtlsVersion
+	}
+	return ""
+}
+
+func (x *Leg) GetKeyExchange() string {
+	if x != nil {
+		return x.KeyExchange
 	}
 	return ""
 }
@@ -1327,7 +1360,7 @@ var File_sessions_session_proto protoreflect.FileDescriptor
 
 const file_sessions_session_proto_rawDesc = "" +
 	"\n" +
-	"\x16sessions/session.proto\x12\x0fmaille.sessions\"\xdd\a\n" +
+	"\x16sessions/session.proto\x12\x0fmaille.sessions\"\xa3\b\n" +
 	"\aSession\x12\x10\n" +
 	"\x03sid\x18\x01 \x01(\tR\x03sid\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x12\n" +
@@ -1354,7 +1387,9 @@ const file_sessions_session_proto_rawDesc = "" +
 	"entry_node\x18\x13 \x01(\tR\tentryNode\x12\x1c\n" +
 	"\tplacement\x18\x14 \x01(\tR\tplacement\x12\x16\n" +
 	"\x06prefix\x18\x15 \x01(\tR\x06prefix\x12\x1c\n" +
-	"\ttransport\x18\x16 \x01(\tR\ttransport\x12/\n" +
+	"\ttransport\x18\x16 \x01(\tR\ttransport\x12!\n" +
+	"\fdtls_version\x18\x1f \x01(\tR\vdtlsVersion\x12!\n" +
+	"\fkey_exchange\x18  \x01(\tR\vkeyExchange\x12/\n" +
 	"\x06totals\x18\x17 \x01(\v2\x17.maille.sessions.TotalsR\x06totals\x124\n" +
 	"\bfindings\x18\x18 \x03(\v2\x18.maille.sessions.FindingR\bfindings\x121\n" +
 	"\btimeline\x18\x19 \x03(\v2\x15.maille.sessions.SpanR\btimeline\x122\n" +
@@ -1380,7 +1415,7 @@ const file_sessions_session_proto_rawDesc = "" +
 	"\x05Event\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xf9\x01\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xbf\x02\n" +
 	"\x03Leg\x12\x19\n" +
 	"\bstart_ms\x18\x01 \x01(\x03R\astartMs\x12\x15\n" +
 	"\x06end_ms\x18\x02 \x01(\x03R\x05endMs\x12\x12\n" +
@@ -1391,7 +1426,10 @@ const file_sessions_session_proto_rawDesc = "" +
 	"\tplacement\x18\x06 \x01(\tR\tplacement\x12\x16\n" +
 	"\x06prefix\x18\a \x01(\tR\x06prefix\x12\x1c\n" +
 	"\ttransport\x18\b \x01(\tR\ttransport\x12!\n" +
-	"\fleave_reason\x18\t \x01(\tR\vleaveReason\"\xc3\b\n" +
+	"\fleave_reason\x18\t \x01(\tR\vleaveReason\x12!\n" +
+	"\fdtls_version\x18\n" +
+	" \x01(\tR\vdtlsVersion\x12!\n" +
+	"\fkey_exchange\x18\v \x01(\tR\vkeyExchange\"\xc3\b\n" +
 	"\x06Sample\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x1f\n" +
 	"\vduration_ms\x18\x02 \x01(\rR\n" +

@@ -51,6 +51,8 @@ type Event struct {
 	Stalled bool
 	Path    rtc.Path
 	Steps   Steps
+	// KeyExchange is the weaker result of the client's DTLS handshakes.
+	KeyExchange rtc.KeyExchange
 	// Sample is set for Sampled, and includes its quality and cause.
 	Sample *sessionspb.Sample
 	// Reason is the name of a DisconnectReason for Ended, that of a ReconnectReason for Resumed, and what the client was

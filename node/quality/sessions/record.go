@@ -25,6 +25,7 @@ type connection struct {
 	recorder *Recorder
 	path     rtc.Path // as last recorded, without the RTT
 	steps    connevent.Steps
+	keys     rtc.KeyExchange
 }
 
 func (cs *connections) observe(e connevent.Event) {
@@ -55,14 +56,14 @@ func (cs *connections) observe(e connevent.Event) {
 
 func (c *connection) record(e connevent.Event) {
 	path := rtc.Path{Transport: e.Path.Transport, Remote: e.Path.Remote}
-	if e.Kind != connevent.Sampled || path != c.path || e.Steps != c.steps {
+	if e.Kind != connevent.Sampled || path != c.path || e.Steps != c.steps || e.KeyExchange != c.keys {
 		c.recorder.Update(func(p *pb.Session) {
 			if path != c.path && c.path.Transport != rtc.NoTransport {
 				addEvent(p, e, "path_changed", c.path.Transport.String()+" to "+path.Transport.String())
 			}
 			applyEvent(p, e)
 		})
-		c.path, c.steps = path, e.Steps
+		c.path, c.steps, c.keys = path, e.Steps, e.KeyExchange
 	}
 	switch e.Kind {
 	case connevent.Sampled:
@@ -98,6 +99,7 @@ func sdk(j *signal.Join) string {
 
 func applyEvent(p *pb.Session, e connevent.Event) {
 	p.RoomSid, p.AllowedRegions, p.Transport, p.JoinSteps = e.RoomSid, e.Regions, e.Path.Transport.String(), joinSteps(e)
+	p.DtlsVersion, p.KeyExchange = e.KeyExchange.Version, e.KeyExchange.Group
 	if e.Path.Remote.IsValid() { // the signalling address may be a proxy's, or forged
 		p.Prefix = e.Path.Remote.String()
 	}

@@ -31,6 +31,7 @@ func summary(p *pb.Session) []slog.Attr {
 		versioned("sdk", c.GetSdk(), c.GetVersion()), versioned("browser", c.GetBrowser(), c.GetBrowserVersion()),
 		versioned("os", c.GetOs(), c.GetOsVersion()),
 		slog.String("prefix", p.Prefix), slog.String("transport", p.Transport),
+		slog.String("dtls_version", p.DtlsVersion), slog.String("key_exchange", p.KeyExchange),
 		slog.String("region", p.Region), slog.String("entry_node", p.EntryNode), slog.String("placement", p.Placement),
 		slog.Int64("duration_ms", p.EndMs-p.StartMs), slog.Int64("resumes", int64(p.Resumes)),
 		slog.String("reason", p.LeaveReason), slog.String("join_failure", p.JoinFailure), slog.String("join_trace_id", p.TraceId),

@@ -62,6 +62,8 @@
  * @property {string} [entry_node]
  * @property {string} [prefix]
  * @property {string} [transport]
+ * @property {string} [dtls_version]
+ * @property {string} [key_exchange]
  * @property {string} [placement]
  *
  * @typedef {object} Session

@@ -16,12 +16,13 @@ export function view(shown, why) {
   return [
     h("p", {}, [count(people.length, "participant"), `on ${count(nodes.length, "node")}`, heard(room), room.unrecorded && "not yet committed to the cluster state"].filter(Boolean).join(" · ")),
     (shown.unreachable ?? []).map((n) => h("p", { key: `gone ${n}`, class: "tag down" }, `${n} is not responding: its participants and tracks are not shown`)),
-    h("div", { class: "wide" }, table(["Participant", "Node", "State", "#Published", "#Subscribed", "#Downlink", "Placement"], people.map((p) => ({
+    h("div", { class: "wide" }, table(["Participant", "Node", "State", "#Published", "#Subscribed", "#Downlink", "DTLS", "Key exchange", "Placement"], people.map((p) => ({
       key: p.sid,
       cells: [
         [p.name || p.identity, p.name && p.name !== p.identity && h("small", {}, ` ${p.identity}`)],
         p.node, p.state, number(p.published), number(p.subscribed),
         [number(p.estimate_bps) > 0 ? rate(number(p.estimate_bps)) : "–", p.short && h("span", { class: "tag poor" }, " insufficient")],
+        p.dtls_version ?? "–", p.key_exchange ?? "–",
         h("button", { onclick: () => why(p) }, "Why here?"),
       ],
     })))),

@@ -78,13 +78,13 @@ function summary(s) {
 const card = (title, columns, rows = []) => rows.length > 0 &&
   h("section", {}, h("h2", {}, title), box("wide", table(columns, rows.map((cells) => ({ cells })))));
 
-const LEG_COLUMNS = ["From", "Node", "Region", "Entry node", "Network", "Transport", "Why this node"];
+const LEG_COLUMNS = ["From", "Node", "Region", "Entry node", "Network", "Transport", "DTLS", "Key exchange", "Why this node"];
 
 /** @param {Leg} leg */
-const legCells = ({ start_ms, node, region, entry_node, prefix, transport, placement }) => [
+const legCells = ({ start_ms, node, region, entry_node, prefix, transport, dtls_version, key_exchange, placement }) => [
   timeOfDay(start_ms), node, region, entry_node,
   prefix && viewLink("sessions", { network: prefix, period: "all" }, prefix),
-  transport, placement && (PLACEMENTS[placement] ?? placement),
+  transport, dtls_version, key_exchange, placement && (PLACEMENTS[placement] ?? placement),
 ].map((cell) => cell ?? "–");
 
 /** @param {Session} session */

@@ -64,6 +64,9 @@ func Merge(parts []*pb.Session) *pb.Session {
 		s.EndMs, s.Live, s.LeaveReason = max(s.EndMs, p.EndMs), p.Live, p.LeaveReason
 		s.Node, s.Region, s.EntryNode, s.Placement = p.Node, p.Region, p.EntryNode, p.Placement
 		s.Prefix, s.Transport = cmp.Or(p.Prefix, s.Prefix), cmp.Or(p.Transport, s.Transport)
+		if p.Transport != "" { // a v1.4.0 node records no key exchange, and did not use the previous one
+			s.DtlsVersion, s.KeyExchange = p.DtlsVersion, p.KeyExchange
+		}
 		if p.JoinFailure == "" && p.Transport != "" {
 			s.JoinFailure = ""
 		}
@@ -84,6 +87,7 @@ func leg(p *pb.Session) *pb.Leg {
 	return &pb.Leg{
 		StartMs: p.StartMs, EndMs: p.EndMs, Node: p.Node, Region: p.Region, EntryNode: p.EntryNode,
 		Placement: p.Placement, Prefix: p.Prefix, Transport: p.Transport, LeaveReason: p.LeaveReason,
+		DtlsVersion: p.DtlsVersion, KeyExchange: p.KeyExchange,
 	}
 }
 
