@@ -1,6 +1,7 @@
 // An operator drains a node under a meeting: its people go on elsewhere, and nobody loses much.
 import { assert, until } from "../lib/check.mjs";
 import { nodes } from "../lib/cluster.mjs";
+import { assertHybrid } from "../lib/keyexchange.mjs";
 import { others, Person } from "../lib/people.mjs";
 
 async function enter(ctx) {
@@ -55,6 +56,7 @@ async function drain(ctx) {
   const gaps = await Promise.all(all.map((p) => p.do(5, () => window.gaps)));
   // Starting the command any earlier would take CPU time from the last client's handshake.
   assert((await people(ctx, "paris")) === 0, "people are left on the drained node");
+  await assertHybrid(ctx, all);
   const longest = Math.max(...gaps.flatMap((g) => Object.values(g)));
   ctx.report.measure("drain: longest video freeze", longest, "ms");
   console.log(`     ${all.map((p, i) => `${p.name}: ${Object.entries(gaps[i]).map(([of, ms]) => `${of} ${Math.round(ms)} ms`).join(", ")}`).join("; ")}`);

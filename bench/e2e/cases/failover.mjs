@@ -1,6 +1,7 @@
 // Audio gaps when a media node is lost without a TCP reset. lib/timings.mjs has the limits.
 import { setTimeout as sleep } from "node:timers/promises";
 import { assert, until } from "../lib/check.mjs";
+import { assertHybrid } from "../lib/keyexchange.mjs";
 import { others } from "../lib/people.mjs";
 import { standing } from "../lib/standing.mjs";
 import { all, Deployment } from "../network/deployment.mjs";
@@ -82,6 +83,7 @@ async function measure(ctx, what, fault) {
   }
   const left = await ctx.people.host.seen({ type: "left" });
   assert(left.length === 0, `sessions ended instead of resuming: ${JSON.stringify(left)}`);
+  await assertHybrid(ctx, ctx.affected, ctx.deployment.served.nodes[ENTRY].admin);
 }
 
 async function unplug({ deployment: { network } }, region) {

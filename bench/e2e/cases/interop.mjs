@@ -2,6 +2,7 @@
 // Their drivers are in ../whip.
 import { spawnSync } from "node:child_process";
 import { assert, Failure, Hopeless, Skip, until, within } from "../lib/check.mjs";
+import { keyExchanges } from "../lib/keyexchange.mjs";
 import { Person } from "../lib/people.mjs";
 import { start } from "../lib/program.mjs";
 import { interfaceAddress, Served } from "../lib/served.mjs";
@@ -75,6 +76,7 @@ async function fromClient(ctx, client, codec) {
     const report = { frames: video.frames, width: video.elWidth, tone: await ada.ask(5, "toneOf", identity, "microphone") };
     return decodes(report) || report;
   });
+  ctx.report.figure(`key exchange of ${identity}`, (await keyExchanges(ctx))[identity]);
   const players = await play(ctx, identity);
   await Promise.all([publisher, ...players].map((driver) => driver.stop()));
 }

@@ -1,5 +1,8 @@
 import { assert, until } from "../lib/check.mjs";
+import { assertHybrid } from "../lib/keyexchange.mjs";
 import { cast, pairs, Person } from "../lib/people.mjs";
+
+const DTLS_1_3 = "FEFC";
 
 /** A list of [milliseconds, what] in a line. */
 const ms = (list) => {
@@ -53,7 +56,8 @@ async function ciphers(ctx) {
     assert(list.length === p.joined.peers, `${p.name} has ${JSON.stringify(list)}`);
     for (const t of list) {
       assert(/^(SRTP_)?AEAD_AES_(128|256)_GCM$/.test(t.srtp), `${p.name}'s media is encrypted with ${t.srtp}`);
-      seen.add(`${t.srtp}, ${{ FEFD: "DTLS 1.2", FEFC: "DTLS 1.3" }[t.tls] ?? t.tls} (${t.dtls}), ${t.protocol}`);
+      assert(t.tls === DTLS_1_3, `${p.name}'s ${t.name} has the DTLS version ${t.tls}`);
+      seen.add(`${t.srtp}, DTLS 1.3 (${t.dtls}), ${t.protocol}`);
     }
   }
   ctx.report.figure("media encryption", [...seen].join("; "));
@@ -116,6 +120,7 @@ export default [
   { name: "three clients join three nodes and publish", seconds: 75, run: join, vital: true },
   { name: "one peer connection and two, as asked", seconds: 5, run: paths },
   { name: "media is encrypted with AES-GCM", seconds: 15, run: ciphers },
+  { name: "media keys are post-quantum", seconds: 15, run: (ctx) => assertHybrid(ctx, Object.values(ctx.people)) },
   { name: "everyone knows everyone", seconds: 30, run: roster },
   { name: "everyone sees and hears everyone", seconds: 60, run: media },
   { name: "no reconnection so far", seconds: 10, run: calm },

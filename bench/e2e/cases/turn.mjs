@@ -5,6 +5,7 @@ import path from "node:path";
 import { promisify } from "node:util";
 import { launch } from "../lib/browser.mjs";
 import { assert, Skip, until } from "../lib/check.mjs";
+import { assertHybrid } from "../lib/keyexchange.mjs";
 import { Person } from "../lib/people.mjs";
 import { Served } from "../lib/served.mjs";
 import { standing } from "../lib/standing.mjs";
@@ -46,6 +47,7 @@ async function relayed(ctx) {
     const list = await person.ask(5, "transports");
     assert(list.length === person.joined.peers && list.every((t) => t.relay === by), `${person.name} is not relayed by ${by}: ${JSON.stringify(list)}`);
   }
+  await assertHybrid(ctx, [uma, tess]);
 }
 
 async function check(ctx) {

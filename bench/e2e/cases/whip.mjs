@@ -3,6 +3,7 @@
 import { open } from "../lib/browser.mjs";
 import { assert, until, within } from "../lib/check.mjs";
 import { nodes } from "../lib/cluster.mjs";
+import { assertHybrid } from "../lib/keyexchange.mjs";
 import { Person } from "../lib/people.mjs";
 import { token } from "../lib/token.mjs";
 
@@ -37,8 +38,9 @@ async function join(ctx) {
   }
 }
 
-/** DELETE at another node than the session's, which passes it on. */
+/** Checks the session's key exchange, and sends DELETE to another node, which passes it on. */
 async function end(ctx, session, identity) {
+  await assertHybrid(ctx, [{ name: identity }]);
   const elsewhere = session.replace(nodes.marseille.http, nodes.paris.http);
   assert(elsewhere !== session, `the session is not in Marseille: ${session}`);
   const res = await fetch(elsewhere, { method: "DELETE" });
