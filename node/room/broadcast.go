@@ -20,6 +20,7 @@ func (r *Room) apply(changes []roster.Change) {
 	for _, c := range changes {
 		r.Sessions.follow(c)
 		r.notifyTranscriber(c.Identity())
+		r.followViewer(c)
 	}
 	all, own := r.participantView.Change(changes, r.env.Now())
 	r.updates.sendChanges(all, own)

@@ -81,6 +81,7 @@ type Room struct {
 	waiters    waiters
 
 	transcriber Transcriber
+	viewers     viewers
 
 	// These parts have their own state, and refer back to the Room.
 	speakers  activeSpeakers

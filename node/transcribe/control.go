@@ -54,7 +54,7 @@ func (s *Service) openRoom(name string) (*meshpb.Room, error) {
 // Subtitles starts subtitles in a room, unless it is being transcribed already.
 func (s *Service) Subtitles(ctx context.Context, room, language string) error {
 	record, err := s.openRoom(room)
-	if err == nil && len(s.agent.Dispatches(record)) == 0 {
+	if err == nil && len(s.standingDispatches(record)) == 0 {
 		_, err = s.agent.Create(ctx, record, metadata{Options: Options{Language: language}}.String())
 	}
 	return err

@@ -3,7 +3,8 @@
 //
 // # From speech to subtitle
 //
-//  1. options.go: combine reads a room's agent dispatches, which say how it is transcribed. control.go changes them.
+//  1. options.go: combine reads a room's agent dispatches, which say how it is transcribed. control.go changes them, and
+//     viewers.go suspends those of La Suite Meet while nobody displays subtitles.
 //  2. reconcile.go: Service.reconcile starts a session (session.go) on each of its nodes, for that node's microphones.
 //     The work therefore moves with the participant, and needs no failover of its own.
 //  3. microphone.go: microphone.read cuts a track into utterances with package segment, which only decodes possible speech.

@@ -16,10 +16,11 @@ const reconcileInterval = 200 * time.Millisecond
 // reconcile starts a session for each room on this node that needs one. Sessions end by themselves.
 func (s *Service) reconcile() {
 	for _, r := range s.parts.Rooms() {
+		s.markViewed(r)
 		if s.hasSession(r) {
 			continue
 		}
-		if a, ok := s.assignmentOf(r.Name(), r.Sid()); ok {
+		if a, ok := s.assignmentOf(r.Name(), r.Sid(), s.unwatched(r)); ok {
 			s.startSession(r, a)
 		}
 	}
@@ -40,13 +41,16 @@ type assignment struct {
 	recognizer *recognizer
 }
 
-// assignmentOf returns false if the room has ended or is not transcribed.
-func (s *Service) assignmentOf(name, sid string) (a assignment, ok bool) {
+// assignmentOf returns false if the room has ended or is not transcribed. unwatched omits the dispatches that follow viewers.
+func (s *Service) assignmentOf(name, sid string, unwatched bool) (a assignment, ok bool) {
 	record := s.deps.Raft.State().Room(name)
 	if record == nil || record.Sid != sid {
 		return a, false
 	}
 	dispatches := s.agent.Dispatches(record)
+	if unwatched {
+		dispatches = slices.DeleteFunc(dispatches, followsViewers)
+	}
 	if len(dispatches) == 0 {
 		return a, false
 	}

@@ -191,7 +191,7 @@ func (r *replica) step() (obsolete bool, err error) {
 // active reports whether the transcript can still grow, and keeps its header current.
 func (r *replica) active() bool {
 	h := r.journal.Header()
-	if a, ok := r.service.assignmentOf(h.Room, h.RoomSid); ok && a.transcriptID() == r.id {
+	if a, ok := r.service.assignmentOf(h.Room, h.RoomSid, false); ok && a.transcriptID() == r.id {
 		current := a.header(r.service.now())
 		current.UpdatedMs = max(current.UpdatedMs, h.UpdatedMs+1) // the clock of h's node may be ahead
 		r.journal.Add(&transcribepb.Batch{Header: current})

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"maille/node/agent"
 	"maille/node/api"
 	"maille/node/config"
@@ -56,6 +58,7 @@ type Service struct {
 	jobs        *store.Table[*transcribepb.Job]
 	health      *store.Table[*transcribepb.Health]
 	progress    *store.Table[*transcribepb.Progress]
+	viewed      *store.Table[*timestamppb.Timestamp]
 
 	// Leave ends the sessions by canceling listening. Their last utterances and the replicas continue until ctx is done.
 	ctx, listening        context.Context
@@ -109,6 +112,7 @@ func New(d feature.Deps, p Parts) (*Service, error) {
 	s.jobs = store.NewTable(d.Store, jobKind, func(j *transcribepb.Job) []string { return []string{j.State.String()} })
 	s.health = store.NewTable[*transcribepb.Health](d.Store, healthKind, nil)
 	s.progress = store.NewTable[*transcribepb.Progress](d.Store, progressKind, nil)
+	s.viewed = store.NewTable[*timestamppb.Timestamp](d.Store, viewedKind, nil)
 	replicateMethod.Serve(d.Cluster, s.serveReplicate)
 	fetchMethod.Serve(d.Cluster, s.serveFetch)
 	p.Files.OnRetry(s.retryMinutes)

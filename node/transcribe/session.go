@@ -101,7 +101,7 @@ func (n *session) run() {
 
 // follow applies the room's current assignment. It returns false if the session must end.
 func (n *session) follow() bool {
-	a, ok := n.service.assignmentOf(n.room.Name(), n.room.Sid())
+	a, ok := n.service.assignmentOf(n.room.Name(), n.room.Sid(), n.service.unwatched(n.room))
 	if !ok || a.recognizer != n.recognizer {
 		if ok && n.recognizer != nil { // a token has narrowed the room's regions
 			n.recognizer.revoke(&n.queueRoom)
