@@ -13,19 +13,20 @@ import (
 // expire when a token refreshed now would. The format follows draft-uberti-behave-turn-rest-00: the username contains
 // the expiry and the user, and the password is an HMAC of the username. Any node can compute the password, because the
 // HMAC key is derived from the secret of the token's API key or, if that key is no longer known, from the cluster
-// signing key.
+// signing key. The user is the same for every session of an identity in a room, because the TURN server's quota applies
+// to it.
 func (v *Verifier) RelayCredential(c *Claims) (username, password string) {
-	user := c.Identity
-	if c.Session != nil {
-		user = c.Session.Sid
-	}
-	// The username is sent in plaintext, so it contains only a hash of the participant's ID.
-	id := sha256.Sum256([]byte(user))
-	user = base64.RawURLEncoding.EncodeToString(id[:9])
 	ring, key := v.keys(), c.Key
 	if ring.relaySecret(key) == "" {
 		key = ring.Signer
 	}
+	var room string
+	if c.Video != nil {
+		room = c.Video.Room
+	}
+	// The username is sent in plaintext, so it contains only a keyed hash of the participant's names.
+	id := sum(sum([]byte(ring.relaySecret(key)), "maille TURN user"), strconv.Quote(room)+c.Identity)
+	user := base64.RawURLEncoding.EncodeToString(id[:9])
 	username = strconv.FormatInt(v.now().Add(v.refreshTTL(c)).Unix(), 10) + ":" + user + ":" + key
 	return username, relayPassword(ring.relaySecret(key), username)
 }

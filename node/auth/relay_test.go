@@ -43,3 +43,23 @@ func TestRelayCredential(t *testing.T) {
 }
 
 func must(a, _ string) string { return a }
+
+// The TURN server's quota applies to what follows the expiry.
+func TestRelayUserSpansSessions(t *testing.T) {
+	v := &Verifier{Keys: map[string]string{"APIa": strings.Repeat("a", 32)}, Now: func() time.Time { return time.Unix(1_700_000_000, 0) }}
+	user := func(room, identity string, s *Session) string {
+		_, rest, _ := strings.Cut(must(v.RelayCredential(&Claims{Key: "APIa", Identity: identity, Video: &Grants{Room: room}, Session: s})), ":")
+		return rest
+	}
+	first := user("standup", "ann", nil)
+	for _, sid := range []string{"PA_1", "PA_2"} {
+		if got := user("standup", "ann", &Session{Sid: sid}); got != first {
+			t.Errorf("session %s is user %q, want %q", sid, got, first)
+		}
+	}
+	for _, other := range [][2]string{{"retro", "ann"}, {"standup", "bob"}, {"standupa", "nn"}} {
+		if user(other[0], other[1], nil) == first {
+			t.Errorf("%q shares a user with another participant", other)
+		}
+	}
+}

@@ -26,6 +26,7 @@ type allocation struct {
 	unbound  chan datagram // datagrams without a channel, for pion/turn to wrap in Data indications
 	done     chan struct{}
 	once     sync.Once
+	usedAt   atomic.Int64 // when it was created, or the client last sent a datagram through it
 
 	mu       sync.Mutex // guards the fields below
 	closed   bool
@@ -77,30 +78,49 @@ func (r relays) allocate(o turn.AllocateListenerConfig) (net.PacketConn, net.Add
 	if !s.hasFamily(ipv6) {
 		return nil, nil, errRefused
 	}
-	if !s.quota.take(o.UserID) {
-		s.count.refuse(capacity)
-		return nil, nil, errRefused
-	}
 	a := &allocation{
 		client: c, username: o.UserID, unbound: make(chan datagram, maxUnbound), done: make(chan struct{}),
 		paths: make(map[netip.AddrPort]*path), channels: make(map[uint16]*path),
 	}
-	if a.first = a.open(ipv6); a.first == nil {
-		s.quota.release(o.UserID)
+	a.usedAt.Store(now())
+	if !s.quota.take(a) {
+		s.count.refuse(capacity)
 		return nil, nil, errRefused
 	}
-	s.wg.Add(1) // for pion's reader goroutine; released when ReadFrom fails
-	r.allocations.Add(1)
-	r.mu.Lock()
-	r.clients[c.addr] = c
-	c.relay.Store(a)
-	r.mu.Unlock()
+	first := a.open(ipv6)
+	if a.first = first; first == nil {
+		s.quota.release(a)
+		return nil, nil, errRefused
+	}
+	if !r.establish(a) {
+		first.Close()
+		s.quota.release(a)
+		return nil, nil, errRefused
+	}
 	if c.stream != nil {
-		c.stream.awaitAllocation(false)
-		c.stream.authenticated(o.UserID)
+		c.stream.authenticated(participantOf(o.UserID))
 	}
 	// The media server sees the relayed address as the client's source address. No other host can send to that address.
-	return a, net.UDPAddrFromAddrPort(a.first.source), nil
+	return a, net.UDPAddrFromAddrPort(first.source), nil
+}
+
+// establish gives an allocation to its client. From then on, any goroutine may close it. It returns false if the client's
+// connection has closed while its request was queued.
+func (p *port) establish(a *allocation) bool {
+	c := a.client
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if c.stream != nil {
+		if p.clients[c.addr] != c {
+			return false
+		}
+		c.stream.awaitAllocation(false)
+	}
+	p.server.wg.Add(1) // for pion's reader goroutine; released when ReadFrom fails
+	p.allocations.Add(1)
+	p.clients[c.addr] = c
+	c.relay.Store(a)
+	return true
 }
 
 // evenPort is a dummy socket for pion's even-port probe. pion closes it immediately.
@@ -188,6 +208,7 @@ func (a *allocation) fromClient(channel uint16, b []byte, at int64) {
 
 func (a *allocation) deliver(p *path, b []byte, at int64) {
 	s := a.client.port.server
+	a.usedAt.Store(at)
 	a.mu.Lock()
 	fits := a.in.Take(float64(len(b)), at, sendRate, sendRate)
 	a.mu.Unlock()
@@ -265,7 +286,7 @@ func (a *allocation) Close() error {
 			c.stream.awaitAllocation(true)
 		}
 		c.port.allocations.Add(-1)
-		c.port.server.quota.release(a.username)
+		c.port.server.quota.release(a)
 		close(a.done) // must come last, because it lets Server.Close return
 	})
 	return nil

@@ -74,13 +74,7 @@ func (s *Server) open(name string, closer func() error) (*port, error) {
 			return username, key, ok
 		},
 		PacketConnConfigs: []turn.PacketConnConfig{{PacketConn: p, RelayAddressGenerator: relays{p}, PermissionHandler: permits}},
-		QuotaHandler: func(username, _ string, _ net.Addr) bool {
-			free := s.quota.free(username)
-			if !free {
-				s.count.refuse(capacity)
-			}
-			return free
-		},
+		QuotaHandler:      func(username, _ string, _ net.Addr) bool { return s.admit(username) },
 		EventHandler: turn.EventHandler{
 			OnChannelCreated: func(from, _ net.Addr, _, _, _ string, _, peer net.Addr, number uint16) {
 				p.onChannel(from, peer, number, true)

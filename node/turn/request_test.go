@@ -213,11 +213,11 @@ func TestEvenPort(t *testing.T) {
 func TestAllocationsAreBounded(t *testing.T) {
 	withFixture(t, func(w *fixture) {
 		var all []*rawClient
-		for i := range maxPerCredential + 1 {
+		for i := range maxPerParticipant + 1 {
 			a := w.rawClient("ann")
 			defer a.conn.Close()
 			want := 0
-			if i == maxPerCredential {
+			if i == maxPerParticipant {
 				want = 486
 			}
 			if code := a.allocate(); code != want {
@@ -233,7 +233,7 @@ func TestAllocationsAreBounded(t *testing.T) {
 		if code := all[0].code(stun.MethodRefresh, lifetime(0)); code != 0 {
 			t.Fatal("refresh", code)
 		}
-		last := all[maxPerCredential]
+		last := all[maxPerParticipant]
 		if code := last.allocate(); code != 0 {
 			t.Errorf("a released allocation still counts: error %d", code)
 		}

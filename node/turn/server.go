@@ -16,6 +16,7 @@ import (
 	media "maille/node/rtc/rtpio"
 	"maille/relay"
 	"maille/relay/fault"
+	"maille/relay/leaky"
 )
 
 const (
@@ -59,6 +60,7 @@ type Config struct {
 type Server struct {
 	cfg         Config
 	quota       quota
+	requests    leaky.Keyed // allocations by participant
 	count       counters
 	remotePaths atomic.Int32
 	ports       []*port
@@ -72,6 +74,7 @@ func New(cfg Config) (*Server, error) {
 		cfg.Siblings = func() []netip.AddrPort { return nil }
 	}
 	s := &Server{cfg: cfg, handshakes: cfg.Handshakes}
+	s.requests.Rate, s.requests.Burst, s.requests.MaxKeys = allocationRate, allocationBurst, machinesize.Scale(maxAllocations)
 	if s.handshakes == nil {
 		s.handshakes = rejection.NewHandshakes()
 	}

@@ -30,7 +30,7 @@ type stream struct {
 	conn net.Conn
 	raw  net.Conn // conn without the TLS layer, if any; closing it never blocks
 	// authenticated exempts the connection from the limits on anonymous connections.
-	authenticated func(username string)
+	authenticated func(participant string)
 	refuse        func(reason)
 	wake          chan struct{} // signals that backlog has data
 	mu            sync.Mutex    // guards backlog
@@ -77,7 +77,9 @@ func (p *port) serve(c *client, conn net.Conn, ln net.Listener, secure *tls.Conf
 	if shared, ok := conn.(sharedConn); ok {
 		st.raw, st.authenticated = shared.NetConn(), func(string) { shared.Authenticated() }
 	} else {
-		st.authenticated = func(username string) { ln.(*rejection.Listener).Authenticated(addrPort(conn.RemoteAddr()), username) }
+		st.authenticated = func(participant string) {
+			ln.(*rejection.Listener).Authenticated(addrPort(conn.RemoteAddr()), participant)
+		}
 	}
 	handshake := func() error { return nil }
 	if secure != nil {
@@ -100,9 +102,6 @@ func (p *port) serve(c *client, conn net.Conn, ln net.Listener, secure *tls.Conf
 	close(ended)
 	_ = st.conn.Close()
 	writing.Wait()
-	if a := c.relay.Load(); a != nil {
-		_ = a.Close()
-	}
 }
 
 // add registers a connection so that it can receive responses and is closed with the port. It returns false if the port
@@ -122,11 +121,15 @@ func (p *port) add(c *client) bool {
 	return true
 }
 
+// remove unregisters a connection, and only then closes its allocation, so that a queued request cannot create another.
 func (p *port) remove(c *client) {
 	p.mu.Lock()
-	defer p.mu.Unlock()
 	if p.clients[c.addr] == c {
 		delete(p.clients, c.addr)
+	}
+	p.mu.Unlock()
+	if a := c.relay.Load(); a != nil {
+		_ = a.Close()
 	}
 }
 

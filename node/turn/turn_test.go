@@ -73,8 +73,8 @@ func withFixture(t *testing.T, f func(w *fixture)) {
 		if err := w.server.Close(); err != nil {
 			t.Error(err)
 		}
-		if n := w.server.quota.total + len(w.server.quota.byUser); n != 0 {
-			t.Errorf("%+v is not free", w.server.quota.byUser)
+		if n := w.server.quota.total + len(w.server.quota.byParticipant); n != 0 {
+			t.Errorf("%+v is not free", w.server.quota.byParticipant)
 		}
 		_ = w.media.Close()
 		w.net.Close()
