@@ -6,14 +6,15 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"maille/node/limits/valuelimit"
 	"maille/proto/livekit"
 )
 
 func TestValueLimit(t *testing.T) {
 	for _, contentType := range []string{jsonType, protobufType} {
-		for n, allowed := range map[int]bool{valueLimit - 100: true, valueLimit: false} {
+		for n, allowed := range map[int]bool{valuelimit.Max - 100: true, valuelimit.Max: false} {
 			body, err := encode(contentType, &livekit.UpdateSubscriptionsRequest{
-				Identity:          strings.Repeat(`\",{`, valueLimit),
+				Identity:          strings.Repeat(`\",{`, valuelimit.Max),
 				ParticipantTracks: []*livekit.ParticipantTracks{{TrackSids: make([]string, n)}},
 			})
 			if err == nil {

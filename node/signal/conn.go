@@ -9,8 +9,17 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/limits/valuelimit"
 	"maille/proto/livekit"
 )
+
+// countValues returns the number of fields and list elements that decode would produce.
+func countValues(text bool, b []byte, m proto.Message) int {
+	if text {
+		return valuelimit.CountJSON(b)
+	}
+	return valuelimit.CountProtobuf(b, m.ProtoReflect().Descriptor())
+}
 
 // decode decodes one frame: protobuf, or protojson in a text frame. Unknown fields are ignored, because LiveKit's
 // protocol gains new fields over time.

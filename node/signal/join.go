@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -110,9 +111,12 @@ func mergeMetadata(c *auth.Claims, req *livekit.JoinRequest) (*auth.Claims, erro
 	return c, nil
 }
 
-// trimClient truncates strings that are sent to other nodes and logged, and strips invalid UTF-8. A URL can contain
+// trimClient truncates fields that are sent to other nodes and logged, and strips invalid UTF-8. A URL can contain
 // arbitrary bytes, but a protobuf string cannot.
 func trimClient(c *livekit.ClientInfo) {
+	if len(c.Capabilities) > maxCapabilities {
+		c.Capabilities = slices.Clone(c.Capabilities[:maxCapabilities])
+	}
 	for _, s := range []*string{
 		&c.Version, &c.Os, &c.OsVersion, &c.DeviceModel, &c.Browser,
 		&c.BrowserVersion, &c.Address, &c.Network, &c.OtherSdks,

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/limits/valuelimit"
 	"maille/proto/livekit"
 )
 
@@ -42,8 +43,14 @@ func decodeJoinRequest(s string) (*livekit.JoinRequest, error) {
 		return nil, badRequest("join_request is longer than %d bytes", maxJoinRequest)
 	}
 	req := new(livekit.JoinRequest)
-	if err := proto.Unmarshal(inner, req); err != nil {
+	if countValues(false, inner, req) > valuelimit.Max {
+		return nil, badRequest("join_request has more than %d fields and list elements", valuelimit.Max)
+	}
+	if decode(false, inner, req) != nil {
 		return nil, badRequest("join_request does not contain a valid JoinRequest")
+	}
+	if len(req.AddTrackRequests) > maxJoinTracks {
+		return nil, badRequest("join_request publishes more than %d tracks", maxJoinTracks)
 	}
 	return req, nil
 }

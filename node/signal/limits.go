@@ -67,8 +67,15 @@ const (
 	// maxInflation limits the compression ratio of a join_request. gzip compresses SDP by about 10:1.
 	maxInflation = 64
 
+	// maxJoinTracks limits the tracks that a join_request publishes. It is twice what a room lets a participant have.
+	maxJoinTracks = 64
+
 	// maxClientField is the length in bytes to which each ClientInfo field is truncated.
 	maxClientField = 256
+
+	// maxCapabilities is the length to which a client's capabilities are truncated, because every participant receives
+	// them. The protocol has two.
+	maxCapabilities = 32
 
 	// A client may send messageRate messages and byteRate bytes per second, plus the bursts, measured after
 	// decompression. Beyond that, the node throttles reads from its socket. Joining a meeting of 300 participants takes
@@ -77,6 +84,10 @@ const (
 	messageBurst = 1000
 	byteRate     = 1 << 20
 	byteBurst    = 7 << 20
+
+	// valueCost is the minimum number of bytes charged for each field or list element, so that a message of empty ones
+	// cannot buy more decoding than a real one. A track SID in a list takes 17 bytes.
+	valueCost = 16
 
 	// maxQueue (frames) and maxQueueBytes limit the send queue for a slow client. A join response can be 2 MB.
 	maxQueue      = 1024

@@ -51,7 +51,7 @@ type Conn interface {
 const (
 	CloseGoingAway    = 1001 // the node is shutting down
 	CloseBadMessage   = 1007 // a frame was not a valid SignalRequest
-	CloseTooBig       = 1009 // a message was longer than MaxMessage
+	CloseTooBig       = 1009 // a message was longer than MaxMessage, or had too many values
 	CloseInternal     = 1011
 	CloseSessionEnded = 4000 // the client or the node sent a LeaveRequest
 	CloseTooSlow      = 4001 // the client's send queue overflowed

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -16,6 +17,7 @@ import (
 	"github.com/coder/websocket"
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/limits/valuelimit"
 	"maille/node/util/pause"
 	"maille/relay/fault"
 	"maille/relay/leaky"
@@ -156,7 +158,13 @@ func (s *Socket) Receive(ctx context.Context, m proto.Message) error {
 	}
 	b, text := buffer.Bytes(), kind == websocket.MessageText
 	s.text.Store(text)
-	if now := time.Now(); !pause.For(ctx, max(s.messages.Reserve(1, now), s.bytes.Reserve(len(b), now))) {
+	values := countValues(text, b, m)
+	if values > valuelimit.Max {
+		s.Close(CloseTooBig, fmt.Sprintf("the message has more than %d fields and list elements", valuelimit.Max))
+		return ErrTooBig
+	}
+	cost := max(len(b), values*valueCost)
+	if now := time.Now(); !pause.For(ctx, max(s.messages.Reserve(1, now), s.bytes.Reserve(cost, now))) {
 		return ctx.Err()
 	}
 	if err := decode(text, b, m); err != nil {
