@@ -31,12 +31,9 @@ func (p *Peer) Resume(f Former) (err error) {
 	if p.role == Uplink || p.role == Downlink && f.Theirs == "" {
 		return nil
 	}
-	if n := len(f.Ours); n > sdp.MaxAnswerBytes {
-		return limit("SDP bytes", n, sdp.MaxAnswerBytes)
-	}
-	ours := sdp.Parse(f.Ours)
-	if n, maximum := len(ours.Sections), sdp.MaxSections+sdp.MaxIdleSections; n > maximum {
-		return limit("sections", n, maximum)
+	ours, err := sdp.CheckFormer(f.Ours)
+	if err != nil {
+		return err
 	}
 	theirs := new(sdp.Description)
 	if p.role == Downlink {

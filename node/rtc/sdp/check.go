@@ -29,9 +29,12 @@ const (
 	maxSectionBytes = 24 << 10
 	maxOfferBytes   = 256 << 10
 	MaxAnswerBytes  = 4 << 20
-	maxLineBytes    = 8 << 10 // a=group lists all mids
-	MaxRids         = relay.MaxSpatial
-	maxRidBytes     = 16
+	// maxLines limits the memory of a parsed description, in which even an empty line takes 32 bytes. Browsers' lines have
+	// over 20 bytes on average.
+	maxLines     = MaxAnswerBytes / 16
+	maxLineBytes = 8 << 10 // a=group lists all mids
+	MaxRids      = relay.MaxSpatial
+	maxRidBytes  = 16
 	// maxSources limits the a=ssrc and a=ssrc-group lines to twice the number needed for three encodings with RTX.
 	maxSources     = 48
 	maxFormats     = 64  // per section; browsers list up to 45
@@ -68,8 +71,8 @@ func Limit(what string, got, maximum int) error {
 
 // Check parses a client's description; the error is ErrLimit or ErrRefused.
 func Check(text string, limits Bounds) (*Description, error) {
-	if len(text) > limits.Bytes {
-		return nil, Limit("SDP bytes", len(text), limits.Bytes)
+	if err := checkSize(text, limits.Bytes); err != nil {
+		return nil, err
 	}
 	fingerprints := make(map[string]string)
 	session, text := cutSession(text)
@@ -105,6 +108,37 @@ func Check(text string, limits Bounds) (*Description, error) {
 		return nil, err
 	}
 	return d, nil
+}
+
+// CheckFormer parses a description that a client claims to have received from another node. It enforces only the limits
+// on the cost of parsing. The error is ErrLimit or ErrRefused.
+func CheckFormer(text string) (*Description, error) {
+	if err := checkSize(text, MaxAnswerBytes); err != nil {
+		return nil, err
+	}
+	section, rest := cutSession(text)
+	for n := 0; ; n++ {
+		if n > MaxSections+MaxIdleSections {
+			return nil, Limit("SDP sections", n, MaxSections+MaxIdleSections)
+		}
+		if err := checkLines(section); err != nil {
+			return nil, err
+		}
+		if rest == "" {
+			return Parse(text), nil
+		}
+		section, rest = cutSection(rest)
+	}
+}
+
+func checkSize(text string, maxBytes int) error {
+	if len(text) > maxBytes {
+		return Limit("SDP bytes", len(text), maxBytes)
+	}
+	if n := strings.Count(text, "\n"); n > maxLines {
+		return Limit("SDP lines", n, maxLines)
+	}
+	return nil
 }
 
 // checkSection parses the session's lines or one media section.

@@ -46,7 +46,7 @@ type Source struct {
 	SSRC, Repair uint32 // Repair is the RTX SSRC, or 0 if there is none
 }
 
-// Parse parses a description and skips malformed lines. Use Check for a description from a client.
+// Parse parses a description and skips malformed lines. Use Check or CheckFormer for a description from a client.
 func Parse(text string) *Description {
 	session, text := cutSession(text)
 	d := &Description{Session: *parseSection(session, "")}
