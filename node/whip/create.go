@@ -158,7 +158,7 @@ func (h *Handler) open(ctx context.Context, s *session, j *signal.Join) (roomSes
 		err = failed
 	}
 	if err != nil {
-		h.remove(s)
+		h.remove(s, false)
 	}
 	return roomSession, err
 }

@@ -2,6 +2,7 @@ package whip
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 
 	"maille/node/rtc/sdp"
@@ -40,16 +41,20 @@ func parseFragment(text string) (f fragment, err error) {
 // unchanged (RFC 9725 section 4.3.3).
 func (o *offer) restart(f fragment) {
 	for _, s := range append([]*sdp.Section{&o.sdp.Session}, o.sdp.Sections...) {
-		for i := range s.Lines {
-			switch l := &s.Lines[i]; l.Key {
-			case "a=ice-ufrag":
-				l.Value = f.ufrag
-			case "a=ice-pwd":
-				l.Value = f.pwd
-			}
-		}
+		replaceLines(s, "a=ice-ufrag", f.ufrag)
+		replaceLines(s, "a=ice-pwd", f.pwd)
 	}
 	o.sdp.Ufrag = f.ufrag
+}
+
+// replaceLines replaces a section's lines with the given key, if it has any. It leaves only one, so that an offer that
+// repeats the line does not multiply the value.
+func replaceLines(s *sdp.Section, key, value string) {
+	matches := func(l sdp.Line) bool { return l.Key == key }
+	if i := slices.IndexFunc(s.Lines, matches); i >= 0 {
+		// Sections that repeat one another share their lines.
+		s.Lines = slices.Insert(slices.DeleteFunc(slices.Clone(s.Lines), matches), i, sdp.Line{Key: key, Value: value})
+	}
 }
 
 // answerFragment extracts the response to an ICE restart from the node's answer: the ICE options, credentials and

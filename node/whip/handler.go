@@ -16,6 +16,7 @@ import (
 	meshpb "maille/proto/mesh"
 	"maille/proto/meshrpc"
 	"maille/relay/fault"
+	"maille/relay/fifo"
 )
 
 const (
@@ -75,6 +76,7 @@ type Handler struct {
 	sessions map[string]*session
 	byOwner  map[string]int       // session count by owner
 	ended    map[string]time.Time // end time by session ID, kept for endedRetention
+	endings  fifo.Queue[string]   // the keys of ended, oldest first
 }
 
 func New(cfg Config) *Handler {
@@ -109,8 +111,9 @@ func (h *Handler) add(s *session) error {
 	return nil
 }
 
-// remove deletes a session and then wakes anything that is waiting for it to end.
-func (h *Handler) remove(s *session) {
+// remove deletes a session and then wakes anything that is waiting for it to end. It remembers only sessions that the host
+// has accepted, because refusals have no rate limit.
+func (h *Handler) remove(s *session, accepted bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.sessions, s.id)
@@ -118,19 +121,20 @@ func (h *Handler) remove(s *session) {
 		delete(h.byOwner, s.owner)
 	}
 	now := h.cfg.Now()
-	for id, at := range h.ended {
-		if now.Sub(at) > endedRetention {
-			delete(h.ended, id)
-		}
+	for h.endings.Len() > 0 && now.Sub(h.ended[*h.endings.At(0)]) > endedRetention {
+		delete(h.ended, h.endings.Pop())
 	}
-	h.ended[s.id] = now
+	if accepted {
+		h.ended[s.id] = now
+		h.endings.Push(s.id)
+	}
 	close(s.ended)
 	h.runs.Done()
 }
 
 // run runs a participant's session until it ends.
 func (h *Handler) run(s *session, roomSession signal.Session) {
-	defer h.remove(s)
+	defer h.remove(s, true)
 	if s.stream != nil {
 		defer s.follow()()
 	}
