@@ -202,8 +202,8 @@ func (s *Subscriber) write(out *paced) bool {
 	if ok {
 		if payload, ok = s.out.payload(body, b, p, out.out); !ok {
 			s.drops.Add(relay.DropMalformed)
-		} else if s.down.CutTrailer && out.marker {
-			payload = withoutTrailer(payload)
+		} else if s.down.CutTrailer && (out.marker || s.out.codec.FrameEnd(p)) { // each SVC layer has its own trailer
+			payload = cutTrailer(body, payload, s.out.codec)
 		}
 	}
 	switch {

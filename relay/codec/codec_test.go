@@ -82,6 +82,7 @@ func TestInspect(t *testing.T) {
 			name: "vp9 simulcast keeps its encoding", mime: "video/VP9", encoding: 1, payload: []byte{0xcc, 1, 0xaa},
 			want: marks{Start: true, Switch: true, Spatial: 1},
 		},
+		{name: "vp9 descriptor only", mime: "video/VP9", payload: []byte{0x8c, 1}},
 		{name: "vp9 cut", mime: "video/VP9", payload: []byte{0xe8, 1}},
 
 		{name: "h265 parameter set", mime: "video/H265", payload: []byte{0x40, 1, 0x0c}, want: marks{Key: true, Start: true, Switch: true}},

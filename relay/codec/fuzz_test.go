@@ -30,6 +30,9 @@ func FuzzInspect(f *testing.F) {
 			p.Payload, p.Descriptor = payload, descriptor
 			i.Inspect(p)
 			Of(mimes[int(which)%len(mimes)]).FrameEnd(p)
+			if at, aggregated := Of(mimes[int(which)%len(mimes)]).LastUnit(payload); aggregated && at > len(payload) {
+				t.Fatalf("the last NAL unit is at %d of %d bytes", at, len(payload))
+			}
 			if p.Spatial >= relay.MaxSpatial || p.Temporal >= relay.MaxTemporal {
 				t.Fatalf("layer %d/%d", p.Spatial, p.Temporal)
 			}
