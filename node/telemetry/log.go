@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"reflect"
+	"strings"
 )
 
 // NewLogger returns a logger that writes to f, as text if f is a terminal and as JSON otherwise.
@@ -17,12 +18,35 @@ func NewLogger(f *os.File, level slog.Leveler) *slog.Logger {
 }
 
 func handler(w io.Writer, terminal bool, level slog.Leveler) slog.Handler {
-	o := &slog.HandlerOptions{Level: level}
+	o := &slog.HandlerOptions{Level: level, ReplaceAttr: truncate}
 	if terminal {
 		return slog.NewTextHandler(w, o)
 	}
-	o.ReplaceAttr = nameEnum
+	o.ReplaceAttr = func(groups []string, a slog.Attr) slog.Attr { return nameEnum(groups, truncate(groups, a)) }
 	return slog.NewJSONHandler(w, o)
+}
+
+// maxValueSize limits a logged string or error, in bytes. Many repeat what a client has sent, which can be megabytes long.
+// It fits the longest messages of the node itself, and keeps a line within the 16 KiB at which container runtimes split it.
+const maxValueSize = 4 << 10
+
+// truncate applies maxValueSize to everything except the stack trace of a panic.
+func truncate(_ []string, a slog.Attr) slog.Attr {
+	var text string
+	switch a.Value.Kind() {
+	case slog.KindString:
+		text = a.Value.String()
+	case slog.KindAny:
+		if err, ok := a.Value.Any().(error); ok {
+			text = fmt.Sprint(err) // unlike Error, it survives a nil pointer
+		} else if v := reflect.ValueOf(a.Value.Any()); v.Kind() == reflect.String {
+			text = v.String()
+		}
+	}
+	if len(text) <= maxValueSize || a.Key == "stack" {
+		return a
+	}
+	return slog.String(a.Key, strings.ToValidUTF8(text[:maxValueSize], "")+"…")
 }
 
 // nameEnum replaces the number of an enumeration value with its name, which only the text handler does by itself.
