@@ -48,6 +48,9 @@
 //
 //   - Huge or invalid frames, and compression bombs. Defence: signal.MaxMessage; the WebSocket is closed. Tests:
 //     attack.TestFrameLengths, attack.TestInvalidFrames, attack.TestMessageNoise, attack.TestCompressionBomb.
+//   - Messages that decode to many times their size. Defence: valuelimit.Max, signal.valueCost, signal.maxCapabilities.
+//     Tests: signal.TestMessageWithTooManyValuesIsNotDecoded, signal.TestDenseMessagesAreThrottled,
+//     signal.TestClientInfoIsBounded.
 //   - Floods of frames, messages or joins. Defence: signal.ConnectionRate, signal.messageRate, join.joinRate. Tests:
 //     attack.TestFrameFlood, attack.TestMessageFlood, attack.TestJoinFlood.
 //   - Never reading the WebSocket. Defence: signal.maxQueueBytes, signal.writeTimeout. Tests: attack.TestNeverReading,
@@ -63,8 +66,9 @@
 //     attack.TestNames, attack.TestOversizedFields.
 //   - Floods of updates or tracks. Defence: room.changeRate, media.maxPending. Tests: attack.TestUpdateFlood,
 //     attack.TestUpdateFloodAcrossNodes, attack.TestTrackChurnAcrossNodes, attack.TestPendingTrackFlood.
-//   - Huge, malformed or repeated SDP. Defence: sdp.Check, room.describeRate. Tests: attack.TestOffers,
-//     attack.TestOfferFlood, attack.TestAnswers, attack.TestDescriptionTypes.
+//   - Huge, malformed or repeated SDP. Defence: sdp.Check, sdp.CheckFormer, room.describeRate. Tests:
+//     attack.TestOffers, attack.TestOfferFlood, attack.TestAnswers, attack.TestDescriptionTypes,
+//     rtc.TestFormerDescriptionIsBounded.
 //   - Forbidden subscriptions, or observing hidden participants. Defence: No media or updates are sent. Tests:
 //     attack.TestSubscribeAcrossRooms, attack.TestSubscribeWithoutGrant, attack.TestSubscriptionRevoked,
 //     attack.TestPeekingUnsubscribed, attack.TestHiddenStaysHidden.
@@ -76,10 +80,12 @@
 //   - Filling the HTTPS port with idle connections. Defence: https.maxAnonymous. Tests:
 //     https.TestIdleConnectionsLockNobodyOut.
 //   - TURN as an open relay. Defence: Allocations need a credential, and reach only nodes' media ports. Tests:
-//     turn.TestCredentials, turn.TestOtherPeersAreRefused.
-//   - Floods of TURN allocations or traffic. Defence: turn.maxPerCredential, turn.sendRate. Tests:
-//     turn.TestAllocationsAreBounded, turn.TestRateIsBounded.
-//   - Huge, unfinished or countless API calls. Defence: api.valueLimit, api.sharesOf; hosts can still delay their
+//     turn.TestCredentials, turn.TestOtherPeersAreRefused, turn.TestAliasesAndBroadcastsAreRefused,
+//     turn.TestTCPRelayIsRefused.
+//   - Floods of TURN allocations or traffic. Defence: turn.maxPerParticipant, turn.allocationRate, turn.sendRate.
+//     Tests: turn.TestAllocationsAreBounded, turn.TestQuotaSpansRejoins, turn.TestAllocationRateIsBounded,
+//     turn.TestRateIsBounded.
+//   - Huge, unfinished or countless API calls. Defence: valuelimit.Max, api.sharesOf; hosts can still delay their
 //     application's other hosts. Tests: api.TestValueLimit, api.TestUnfinishedRequests, api.TestFloods.
 //   - SSRF through API requests. Defence: destination.Policy. Tests: destination.TestDialerChecksTheResolvedAddress.
 //   - Floods of WHIP sessions or agent workers. Defence: whip.maxPerIdentity, agent.maxWorkers. Tests:
