@@ -10,7 +10,7 @@ import { describeOurs, describeTheirs, implementedFields } from "./descriptions.
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const modules = "bench/e2e/node_modules";
-const exceptionsFile = "bench/e2e/protocol/exceptions.txt";
+const exceptionFiles = ["bench/e2e/protocol/exceptions.txt", "bench/e2e/protocol/absent.txt"];
 const read = (path) => readFileSync(join(root, path), "utf8");
 
 const packages = ["livekit-protocol", "livekit-server-sdk"].map((name) => JSON.parse(read(`${modules}/${name}/package.json`)));
@@ -19,14 +19,14 @@ const problems = [
   ...compare({
     ours: describeOurs(root),
     theirs: await describeTheirs(join(root, modules)),
-    exceptions: read(exceptionsFile),
+    exceptions: exceptionFiles.map(read).join("\n"),
     implemented: implementedFields(root),
     unimplemented: read("node/api/unimplemented.go"),
     differencesPage: read("docs/migrate.md"),
   }),
 ];
 if (problems.length > 0) {
-  console.error(`${problems.join("\n")}\n\nCorrect proto/livekit. List a deliberate omission or addition in ${exceptionsFile}.`);
+  console.error(`${problems.join("\n")}\n\nCorrect proto/livekit. List a deliberate omission or addition in ${exceptionFiles.join(" or ")}.`);
   process.exit(1);
 }
 console.log(`proto/livekit matches ${packages.map(({ name, version }) => `${name} ${version}`).join(" and ")}`);

@@ -60,7 +60,7 @@ function parseExceptions(text) {
  * @param {object} input
  * @param {Map<string, object>} input.ours
  * @param {Map<string, object>} input.theirs
- * @param {string} input.exceptions the text of exceptions.txt
+ * @param {string} input.exceptions the text of exceptions.txt and absent.txt
  * @param {Set<string>} input.implemented the result of implementedFields
  * @param {string} input.unimplemented the text of node/api/unimplemented.go
  * @param {string} input.differencesPage the text of docs/migrate.md
