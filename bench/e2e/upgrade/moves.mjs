@@ -10,8 +10,8 @@ import { all, Deployment } from "../network/deployment.mjs";
 const [OLDER, CURRENT, ENTRY] = ["older", "current", "entry"];
 const CLIENTS = ["1pc", "2pc"];
 
-const admin = (ctx) => ctx.deployment.served.nodes[ENTRY].admin;
-const command = (ctx, ...args) => cli(ctx.binary, ...args, "--admin", new URL(admin(ctx)).host);
+/** Runs `maille node` for the older node. */
+const onOlder = (ctx, command) => cli(ctx.binary, "node", command, OLDER, "--admin", new URL(ctx.deployment.served.nodes[OLDER].admin).host);
 
 async function meet(ctx) {
   const pathOf = (a, b) => ({ rtt: [a, b].includes(ENTRY) ? 20 : 2 });
@@ -49,13 +49,13 @@ async function move(ctx, region, fault) {
 
 async function toCurrent(ctx) {
   for (const p of Object.values(ctx.people)) p.sid = await p.do(5, (c) => c.room.localParticipant.sid);
-  await move(ctx, CURRENT, () => command(ctx, "node", "drain", OLDER));
-  await assertHybrid(ctx, Object.values(ctx.people), admin(ctx));
+  await move(ctx, CURRENT, () => onOlder(ctx, "drain"));
+  await assertHybrid(ctx, Object.values(ctx.people), ctx.deployment.served.nodes[ENTRY].admin);
 }
 
 async function toOlder(ctx) {
   const { served } = ctx.deployment;
-  await command(ctx, "node", "undrain", OLDER);
+  await onOlder(ctx, "undrain");
   await served.ready([OLDER], 10);
   await move(ctx, OLDER, () => served.crash(CURRENT));
 }
