@@ -2,7 +2,7 @@
 // offer in the URL. One keeps two peer connections; a third person is in Chromium.
 import { assert, Skip, until } from "../lib/check.mjs";
 import { launchFirefox } from "../lib/browser.mjs";
-import { keyExchanges } from "../lib/keyexchange.mjs";
+import { assertHybrid } from "../lib/keyexchange.mjs";
 import { others, pairs, Person } from "../lib/people.mjs";
 import { interfaceAddress, Served } from "../lib/served.mjs";
 
@@ -38,8 +38,7 @@ async function media(ctx) {
       if (t.srtp) assert(/AES_(128|256)_GCM/.test(t.srtp), `${p.name}'s media is encrypted with ${t.srtp}`);
     }
   }
-  const { fanny, felix } = await keyExchanges(ctx);
-  ctx.report.figure("Firefox's key exchange, with one peer connection and with two", `${fanny}; ${felix}`);
+  await assertHybrid(ctx, Object.values(ctx.people));
 }
 
 /** Frames and sound that is not silence, counted from now. */

@@ -24,7 +24,7 @@ export async function keyExchanges(ctx, admin) {
 }
 
 /**
- * Asserts that the media keys of participants in Chromium are post-quantum.
+ * Asserts that the media keys of the given participants are post-quantum.
  * @param {Context} ctx
  * @param {{name: string}[]} people
  * @param {string} [admin] as for keyExchanges
