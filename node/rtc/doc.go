@@ -6,7 +6,8 @@
 // Signalling input (SDP and candidates) is size-limited and validated first, by package sdp. This package negotiates
 // the media sections: codecs, header extensions and streams. All sections share one transport, which is composed of
 // package icelite and pion's DTLS, SCTP and data channel packages. RTP and RTCP go through package rtpio, using the keys
-// exported from the DTLS handshake and the path that ICE selected.
+// exported from the DTLS handshake and the path that ICE selected. The handshake is DTLS 1.3 with a post-quantum key
+// exchange if the client supports it (keyexchange.go).
 //
 // The protocol has two modes. In the first, a client has two Peers: an Uplink, on which the client makes the offers,
 // and a Downlink, on which the node makes them. In the second, it has a single Duplex, on which the client makes all
