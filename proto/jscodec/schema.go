@@ -37,6 +37,12 @@ var used = strings.Fields(`
 	TrickleRequest UndecodableVideo UpdateParticipantMetadata UpdateSubscription UpdateTrackSettings UserPacket
 	VideoLayer KeyAdmission KeyBox KeyCard KeyEpoch KeyHello KeyMember KeyOffer KeyStamp KeyWelcome SealedChat`)
 
+// unusedFields are left out although their types are not.
+var unusedFields = []protoreflect.FullName{
+	"livekit.DataPacket.metadata", "livekit.DataPacket.data_stream_on_behalf_of_identity",
+	"livekit.DataPacket.data_stream_actual_sender_identity",
+}
+
 // enums are those that the page uses, by their names there.
 var enums = map[string]protoreflect.Enum{
 	"Action":           livekit.LeaveRequest_Action(0),
@@ -137,6 +143,7 @@ func usedFields(d protoreflect.MessageDescriptor) []protoreflect.FieldDescriptor
 	for i := range d.Fields().Len() {
 		switch f := d.Fields().Get(i); {
 		case f.Message() != nil && !f.IsMap() && !slices.Contains(used, typeName(f.Message())):
+		case slices.Contains(unusedFields, f.FullName()):
 		case inOneof(f):
 			members = append(members, f)
 		default:

@@ -192,12 +192,18 @@ type DataPacket struct {
 	Value isDataPacket_Value `protobuf_oneof:"value"`
 	// The server overwrites this with the sender's identity, unless the sender is an agent and has
 	// set it. It is empty for packets sent with the SendData API.
-	ParticipantIdentity   string   `protobuf:"bytes,4,opt,name=participant_identity,json=participantIdentity,proto3" json:"participant_identity,omitempty"`
-	DestinationIdentities []string `protobuf:"bytes,5,rep,name=destination_identities,json=destinationIdentities,proto3" json:"destination_identities,omitempty"` // if non-empty, deliver only to these identities
-	Sequence              uint32   `protobuf:"varint,16,opt,name=sequence,proto3" json:"sequence,omitempty"`                                                      // per-sender counter of reliable packets, starting at 1; 0 for lossy packets
-	ParticipantSid        string   `protobuf:"bytes,17,opt,name=participant_sid,json=participantSid,proto3" json:"participant_sid,omitempty"`                     // the sender's sid, set by the server; receivers use it for deduplication
-	unknownFields         protoimpl.UnknownFields
-	sizeCache             protoimpl.SizeCache
+	ParticipantIdentity   string            `protobuf:"bytes,4,opt,name=participant_identity,json=participantIdentity,proto3" json:"participant_identity,omitempty"`
+	DestinationIdentities []string          `protobuf:"bytes,5,rep,name=destination_identities,json=destinationIdentities,proto3" json:"destination_identities,omitempty"`                     // if non-empty, deliver only to these identities
+	Sequence              uint32            `protobuf:"varint,16,opt,name=sequence,proto3" json:"sequence,omitempty"`                                                                          // per-sender counter of reliable packets, starting at 1; 0 for lossy packets
+	ParticipantSid        string            `protobuf:"bytes,17,opt,name=participant_sid,json=participantSid,proto3" json:"participant_sid,omitempty"`                                         // the sender's sid, set by the server; receivers use it for deduplication
+	Metadata              map[string][]byte `protobuf:"bytes,19,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // reserved for servers, so a node clears it in a client's packet
+	// Only the server sets these two, when an agent sends a chat message, a text stream header or an
+	// encrypted packet for another participant. The second is empty if the agent is hidden. The agent
+	// names the participant in participant_identity, or else in the first.
+	DataStreamOnBehalfOfIdentity   string `protobuf:"bytes,20,opt,name=data_stream_on_behalf_of_identity,json=dataStreamOnBehalfOfIdentity,proto3" json:"data_stream_on_behalf_of_identity,omitempty"`
+	DataStreamActualSenderIdentity string `protobuf:"bytes,21,opt,name=data_stream_actual_sender_identity,json=dataStreamActualSenderIdentity,proto3" json:"data_stream_actual_sender_identity,omitempty"`
+	unknownFields                  protoimpl.UnknownFields
+	sizeCache                      protoimpl.SizeCache
 }
 
 func (x *DataPacket) Reset() {
@@ -387,6 +393,27 @@ func (x *DataPacket) GetSequence() uint32 {
 func (x *DataPacket) GetParticipantSid() string {
 	if x != nil {
 		return x.ParticipantSid
+	}
+	return ""
+}
+
+func (x *DataPacket) GetMetadata() map[string][]byte {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
+func (x *DataPacket) GetDataStreamOnBehalfOfIdentity() string {
+	if x != nil {
+		return x.DataStreamOnBehalfOfIdentity
+	}
+	return ""
+}
+
+func (x *DataPacket) GetDataStreamActualSenderIdentity() string {
+	if x != nil {
+		return x.DataStreamActualSenderIdentity
 	}
 	return ""
 }
@@ -1536,7 +1563,7 @@ type DataStream_Header struct {
 
 func (x *DataStream_Header) Reset() {
 	*x = DataStream_Header{}
-	mi := &file_livekit_livekit_data_proto_msgTypes[14]
+	mi := &file_livekit_livekit_data_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1548,7 +1575,7 @@ func (x *DataStream_Header) String() string {
 func (*DataStream_Header) ProtoMessage() {}
 
 func (x *DataStream_Header) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_data_proto_msgTypes[14]
+	mi := &file_livekit_livekit_data_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1682,7 +1709,7 @@ type DataStream_TextHeader struct {
 
 func (x *DataStream_TextHeader) Reset() {
 	*x = DataStream_TextHeader{}
-	mi := &file_livekit_livekit_data_proto_msgTypes[15]
+	mi := &file_livekit_livekit_data_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1694,7 +1721,7 @@ func (x *DataStream_TextHeader) String() string {
 func (*DataStream_TextHeader) ProtoMessage() {}
 
 func (x *DataStream_TextHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_data_proto_msgTypes[15]
+	mi := &file_livekit_livekit_data_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1754,7 +1781,7 @@ type DataStream_ByteHeader struct {
 
 func (x *DataStream_ByteHeader) Reset() {
 	*x = DataStream_ByteHeader{}
-	mi := &file_livekit_livekit_data_proto_msgTypes[16]
+	mi := &file_livekit_livekit_data_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1766,7 +1793,7 @@ func (x *DataStream_ByteHeader) String() string {
 func (*DataStream_ByteHeader) ProtoMessage() {}
 
 func (x *DataStream_ByteHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_data_proto_msgTypes[16]
+	mi := &file_livekit_livekit_data_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1804,7 +1831,7 @@ type DataStream_Chunk struct {
 
 func (x *DataStream_Chunk) Reset() {
 	*x = DataStream_Chunk{}
-	mi := &file_livekit_livekit_data_proto_msgTypes[17]
+	mi := &file_livekit_livekit_data_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1816,7 +1843,7 @@ func (x *DataStream_Chunk) String() string {
 func (*DataStream_Chunk) ProtoMessage() {}
 
 func (x *DataStream_Chunk) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_data_proto_msgTypes[17]
+	mi := &file_livekit_livekit_data_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1880,7 +1907,7 @@ type DataStream_Trailer struct {
 
 func (x *DataStream_Trailer) Reset() {
 	*x = DataStream_Trailer{}
-	mi := &file_livekit_livekit_data_proto_msgTypes[18]
+	mi := &file_livekit_livekit_data_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1892,7 +1919,7 @@ func (x *DataStream_Trailer) String() string {
 func (*DataStream_Trailer) ProtoMessage() {}
 
 func (x *DataStream_Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_data_proto_msgTypes[18]
+	mi := &file_livekit_livekit_data_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1933,7 +1960,8 @@ var File_livekit_livekit_data_proto protoreflect.FileDescriptor
 
 const file_livekit_livekit_data_proto_rawDesc = "" +
 	"\n" +
-	"\x1alivekit/livekit_data.proto\x12\alivekit\x1a\x1dlivekit/livekit_metrics.proto\x1a\x1clivekit/livekit_models.proto\"\x8c\b\n" +
+	"\x1alivekit/livekit_data.proto\x12\alivekit\x1a\x1dlivekit/livekit_metrics.proto\x1a\x1clivekit/livekit_models.proto\"\x9d\n" +
+	"\n" +
 	"\n" +
 	"DataPacket\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x18.livekit.DataPacket.KindB\x02\x18\x01R\x04kind\x12)\n" +
@@ -1955,7 +1983,13 @@ const file_livekit_livekit_data_proto_rawDesc = "" +
 	"\x14participant_identity\x18\x04 \x01(\tR\x13participantIdentity\x125\n" +
 	"\x16destination_identities\x18\x05 \x03(\tR\x15destinationIdentities\x12\x1a\n" +
 	"\bsequence\x18\x10 \x01(\rR\bsequence\x12'\n" +
-	"\x0fparticipant_sid\x18\x11 \x01(\tR\x0eparticipantSid\"\x1f\n" +
+	"\x0fparticipant_sid\x18\x11 \x01(\tR\x0eparticipantSid\x12=\n" +
+	"\bmetadata\x18\x13 \x03(\v2!.livekit.DataPacket.MetadataEntryR\bmetadata\x12G\n" +
+	"!data_stream_on_behalf_of_identity\x18\x14 \x01(\tR\x1cdataStreamOnBehalfOfIdentity\x12J\n" +
+	"\"data_stream_actual_sender_identity\x18\x15 \x01(\tR\x1edataStreamActualSenderIdentity\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\x1f\n" +
 	"\x04Kind\x12\f\n" +
 	"\bRELIABLE\x10\x00\x12\t\n" +
 	"\x05LOSSY\x10\x01B\a\n" +
@@ -2118,7 +2152,7 @@ func file_livekit_livekit_data_proto_rawDescGZIP() []byte {
 }
 
 var file_livekit_livekit_data_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_livekit_livekit_data_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_livekit_livekit_data_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_livekit_livekit_data_proto_goTypes = []any{
 	(DataPacket_Kind)(0),            // 0: livekit.DataPacket.Kind
 	(DataStream_OperationType)(0),   // 1: livekit.DataStream.OperationType
@@ -2137,16 +2171,17 @@ var file_livekit_livekit_data_proto_goTypes = []any{
 	(*RpcResponse)(nil),             // 14: livekit.RpcResponse
 	(*RpcError)(nil),                // 15: livekit.RpcError
 	(*DataStream)(nil),              // 16: livekit.DataStream
-	(*DataStream_Header)(nil),       // 17: livekit.DataStream.Header
-	(*DataStream_TextHeader)(nil),   // 18: livekit.DataStream.TextHeader
-	(*DataStream_ByteHeader)(nil),   // 19: livekit.DataStream.ByteHeader
-	(*DataStream_Chunk)(nil),        // 20: livekit.DataStream.Chunk
-	(*DataStream_Trailer)(nil),      // 21: livekit.DataStream.Trailer
-	nil,                             // 22: livekit.DataStream.Header.AttributesEntry
-	nil,                             // 23: livekit.DataStream.Trailer.AttributesEntry
-	(*MetricsBatch)(nil),            // 24: livekit.MetricsBatch
-	(Encryption_Type)(0),            // 25: livekit.Encryption.Type
-	(*SpeakerInfo)(nil),             // 26: livekit.SpeakerInfo
+	nil,                             // 17: livekit.DataPacket.MetadataEntry
+	(*DataStream_Header)(nil),       // 18: livekit.DataStream.Header
+	(*DataStream_TextHeader)(nil),   // 19: livekit.DataStream.TextHeader
+	(*DataStream_ByteHeader)(nil),   // 20: livekit.DataStream.ByteHeader
+	(*DataStream_Chunk)(nil),        // 21: livekit.DataStream.Chunk
+	(*DataStream_Trailer)(nil),      // 22: livekit.DataStream.Trailer
+	nil,                             // 23: livekit.DataStream.Header.AttributesEntry
+	nil,                             // 24: livekit.DataStream.Trailer.AttributesEntry
+	(*MetricsBatch)(nil),            // 25: livekit.MetricsBatch
+	(Encryption_Type)(0),            // 26: livekit.Encryption.Type
+	(*SpeakerInfo)(nil),             // 27: livekit.SpeakerInfo
 }
 var file_livekit_livekit_data_proto_depIdxs = []int32{
 	0,  // 0: livekit.DataPacket.kind:type_name -> livekit.DataPacket.Kind
@@ -2154,39 +2189,40 @@ var file_livekit_livekit_data_proto_depIdxs = []int32{
 	7,  // 2: livekit.DataPacket.speaker:type_name -> livekit.ActiveSpeakerUpdate
 	8,  // 3: livekit.DataPacket.sip_dtmf:type_name -> livekit.SipDTMF
 	9,  // 4: livekit.DataPacket.transcription:type_name -> livekit.Transcription
-	24, // 5: livekit.DataPacket.metrics:type_name -> livekit.MetricsBatch
+	25, // 5: livekit.DataPacket.metrics:type_name -> livekit.MetricsBatch
 	11, // 6: livekit.DataPacket.chat_message:type_name -> livekit.ChatMessage
 	12, // 7: livekit.DataPacket.rpc_request:type_name -> livekit.RpcRequest
 	13, // 8: livekit.DataPacket.rpc_ack:type_name -> livekit.RpcAck
 	14, // 9: livekit.DataPacket.rpc_response:type_name -> livekit.RpcResponse
-	17, // 10: livekit.DataPacket.stream_header:type_name -> livekit.DataStream.Header
-	20, // 11: livekit.DataPacket.stream_chunk:type_name -> livekit.DataStream.Chunk
-	21, // 12: livekit.DataPacket.stream_trailer:type_name -> livekit.DataStream.Trailer
+	18, // 10: livekit.DataPacket.stream_header:type_name -> livekit.DataStream.Header
+	21, // 11: livekit.DataPacket.stream_chunk:type_name -> livekit.DataStream.Chunk
+	22, // 12: livekit.DataPacket.stream_trailer:type_name -> livekit.DataStream.Trailer
 	5,  // 13: livekit.DataPacket.encrypted_packet:type_name -> livekit.EncryptedPacket
-	25, // 14: livekit.EncryptedPacket.encryption_type:type_name -> livekit.Encryption.Type
-	4,  // 15: livekit.EncryptedPacketPayload.user:type_name -> livekit.UserPacket
-	11, // 16: livekit.EncryptedPacketPayload.chat_message:type_name -> livekit.ChatMessage
-	12, // 17: livekit.EncryptedPacketPayload.rpc_request:type_name -> livekit.RpcRequest
-	13, // 18: livekit.EncryptedPacketPayload.rpc_ack:type_name -> livekit.RpcAck
-	14, // 19: livekit.EncryptedPacketPayload.rpc_response:type_name -> livekit.RpcResponse
-	17, // 20: livekit.EncryptedPacketPayload.stream_header:type_name -> livekit.DataStream.Header
-	20, // 21: livekit.EncryptedPacketPayload.stream_chunk:type_name -> livekit.DataStream.Chunk
-	21, // 22: livekit.EncryptedPacketPayload.stream_trailer:type_name -> livekit.DataStream.Trailer
-	26, // 23: livekit.ActiveSpeakerUpdate.speakers:type_name -> livekit.SpeakerInfo
-	10, // 24: livekit.Transcription.segments:type_name -> livekit.TranscriptionSegment
-	15, // 25: livekit.RpcResponse.error:type_name -> livekit.RpcError
-	25, // 26: livekit.DataStream.Header.encryption_type:type_name -> livekit.Encryption.Type
-	22, // 27: livekit.DataStream.Header.attributes:type_name -> livekit.DataStream.Header.AttributesEntry
-	18, // 28: livekit.DataStream.Header.text_header:type_name -> livekit.DataStream.TextHeader
-	19, // 29: livekit.DataStream.Header.byte_header:type_name -> livekit.DataStream.ByteHeader
-	2,  // 30: livekit.DataStream.Header.compression:type_name -> livekit.DataStream.CompressionType
-	1,  // 31: livekit.DataStream.TextHeader.operation_type:type_name -> livekit.DataStream.OperationType
-	23, // 32: livekit.DataStream.Trailer.attributes:type_name -> livekit.DataStream.Trailer.AttributesEntry
-	33, // [33:33] is the sub-list for method output_type
-	33, // [33:33] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	17, // 14: livekit.DataPacket.metadata:type_name -> livekit.DataPacket.MetadataEntry
+	26, // 15: livekit.EncryptedPacket.encryption_type:type_name -> livekit.Encryption.Type
+	4,  // 16: livekit.EncryptedPacketPayload.user:type_name -> livekit.UserPacket
+	11, // 17: livekit.EncryptedPacketPayload.chat_message:type_name -> livekit.ChatMessage
+	12, // 18: livekit.EncryptedPacketPayload.rpc_request:type_name -> livekit.RpcRequest
+	13, // 19: livekit.EncryptedPacketPayload.rpc_ack:type_name -> livekit.RpcAck
+	14, // 20: livekit.EncryptedPacketPayload.rpc_response:type_name -> livekit.RpcResponse
+	18, // 21: livekit.EncryptedPacketPayload.stream_header:type_name -> livekit.DataStream.Header
+	21, // 22: livekit.EncryptedPacketPayload.stream_chunk:type_name -> livekit.DataStream.Chunk
+	22, // 23: livekit.EncryptedPacketPayload.stream_trailer:type_name -> livekit.DataStream.Trailer
+	27, // 24: livekit.ActiveSpeakerUpdate.speakers:type_name -> livekit.SpeakerInfo
+	10, // 25: livekit.Transcription.segments:type_name -> livekit.TranscriptionSegment
+	15, // 26: livekit.RpcResponse.error:type_name -> livekit.RpcError
+	26, // 27: livekit.DataStream.Header.encryption_type:type_name -> livekit.Encryption.Type
+	23, // 28: livekit.DataStream.Header.attributes:type_name -> livekit.DataStream.Header.AttributesEntry
+	19, // 29: livekit.DataStream.Header.text_header:type_name -> livekit.DataStream.TextHeader
+	20, // 30: livekit.DataStream.Header.byte_header:type_name -> livekit.DataStream.ByteHeader
+	2,  // 31: livekit.DataStream.Header.compression:type_name -> livekit.DataStream.CompressionType
+	1,  // 32: livekit.DataStream.TextHeader.operation_type:type_name -> livekit.DataStream.OperationType
+	24, // 33: livekit.DataStream.Trailer.attributes:type_name -> livekit.DataStream.Trailer.AttributesEntry
+	34, // [34:34] is the sub-list for method output_type
+	34, // [34:34] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_livekit_livekit_data_proto_init() }
@@ -2228,18 +2264,18 @@ func file_livekit_livekit_data_proto_init() {
 		(*RpcResponse_Error)(nil),
 		(*RpcResponse_CompressedPayload)(nil),
 	}
-	file_livekit_livekit_data_proto_msgTypes[14].OneofWrappers = []any{
+	file_livekit_livekit_data_proto_msgTypes[15].OneofWrappers = []any{
 		(*DataStream_Header_TextHeader)(nil),
 		(*DataStream_Header_ByteHeader)(nil),
 	}
-	file_livekit_livekit_data_proto_msgTypes[17].OneofWrappers = []any{}
+	file_livekit_livekit_data_proto_msgTypes[18].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_livekit_livekit_data_proto_rawDesc), len(file_livekit_livekit_data_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   21,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,16 +1,18 @@
 package data
 
 import (
+	"cmp"
 	"errors"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/room/media"
 	"maille/proto/livekit"
 )
 
 // The node writes the sender into each client's data packet, because the client cannot be trusted to identify itself.
-// Unknown fields, which newer clients may add, are preserved.
+// It also clears the other fields that only a server may set. Unknown fields, which newer clients may add, are preserved.
 
 // maxPacketBytes is LiveKit's size limit for one data packet. Browsers reject larger SCTP messages.
 const maxPacketBytes = 64000
@@ -47,9 +49,17 @@ func stamp(raw []byte, from sender, reliable bool) (*stamped, error) {
 	if proto.Unmarshal(raw, p) != nil || countValues(raw) > 1 || mistyped(p) || mistyped(p.GetUser()) {
 		return nil, errMalformed
 	}
-	named := namesSpeaker(p, from)
+	speaker := speakerOf(p, from)
+	if len(speaker) > media.MaxName { // no identity is longer, and the packet repeats it
+		return nil, errMalformed
+	}
 	if from.Hidden {
 		from.Identity, from.Sid = "", ""
+	}
+	p.ParticipantIdentity, p.Metadata = from.Identity, nil
+	p.DataStreamOnBehalfOfIdentity, p.DataStreamActualSenderIdentity = "", ""
+	if speaker != "" {
+		attribute(p, speaker, from.Identity)
 	}
 	s := &stamped{Identities: p.DestinationIdentities}
 	switch v := p.Value.(type) {
@@ -77,9 +87,6 @@ func stamp(raw []byte, from sender, reliable bool) (*stamped, error) {
 	if len(s.Identities)+len(s.Sids) > maxDestinations {
 		return nil, errSize
 	}
-	if !named {
-		p.ParticipantIdentity = from.Identity
-	}
 	p.ParticipantSid, p.Kind = from.Sid, livekit.DataPacket_RELIABLE
 	if !reliable {
 		p.Kind, p.Sequence = livekit.DataPacket_LOSSY, 0
@@ -102,24 +109,28 @@ func addRecipients(packet []byte, identities []string) []byte {
 	return packet
 }
 
-// namesSpeaker reports whether the packet is an agent's transcript of another participant's speech. The agent may be
-// hidden. As on LiveKit's server, only a chat message or a text stream header can name the speaker, and such a packet
-// is marked as generated.
-func namesSpeaker(p *livekit.DataPacket, from sender) bool {
-	if !from.Agent || p.ParticipantIdentity == "" || p.ParticipantIdentity == from.Identity {
-		return false
+// speakerOf returns the other participant on whose behalf an agent sends a packet, or "". The agent may be hidden.
+func speakerOf(p *livekit.DataPacket, from sender) string {
+	speaker := cmp.Or(p.ParticipantIdentity, p.DataStreamOnBehalfOfIdentity)
+	if !from.Agent || speaker == from.Identity {
+		return ""
 	}
-	switch v := p.Value.(type) {
-	case *livekit.DataPacket_ChatMessage:
-		v.ChatMessage.Generated = true
-		return true
-	case *livekit.DataPacket_StreamHeader:
-		if h := v.StreamHeader.GetTextHeader(); h != nil {
-			h.Generated = true
-			return true
-		}
+	return speaker
+}
+
+// attribute marks a packet as an agent's transcript of a participant's speech. As on LiveKit's server, that is only
+// possible for a chat message, a text stream header or an encrypted packet. The last keeps the agent as its sender,
+// because it could contain anything.
+func attribute(p *livekit.DataPacket, speaker, agent string) {
+	switch chat, text := p.GetChatMessage(), p.GetStreamHeader().GetTextHeader(); {
+	case chat != nil:
+		chat.Generated, p.ParticipantIdentity = true, speaker
+	case text != nil:
+		text.Generated, p.ParticipantIdentity = true, speaker
+	case p.GetEncryptedPacket() == nil:
+		return
 	}
-	return false
+	p.DataStreamOnBehalfOfIdentity, p.DataStreamActualSenderIdentity = speaker, agent
 }
 
 // countValues counts the fields of the value oneof in an encoded packet. If there are several, decoders disagree on

@@ -33,6 +33,11 @@ func packet(identity, sid string, p *livekit.DataPacket) *livekit.DataPacket {
 	return p
 }
 
+func onBehalf(agent string, p *livekit.DataPacket) *livekit.DataPacket {
+	p.DataStreamOnBehalfOfIdentity, p.DataStreamActualSenderIdentity = p.ParticipantIdentity, agent
+	return p
+}
+
 func TestStampSetsSender(t *testing.T) {
 	user := func(u *livekit.UserPacket) *livekit.DataPacket_User { return &livekit.DataPacket_User{User: u} }
 	hidden, agent := ann, ann
@@ -75,12 +80,12 @@ func TestStampSetsSender(t *testing.T) {
 		"hidden sender is omitted": {hidden, false, forged, &livekit.DataPacket{
 			Sequence: 7, DestinationIdentities: []string{"bob"}, Value: user(payload),
 		}},
-		"agent writes what another said":        {agent, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: text(false)}), packet("bob", "PA_ann", &livekit.DataPacket{Value: text(true)})},
-		"agent chats for another":               {agent, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: chat(false)}), packet("bob", "PA_ann", &livekit.DataPacket{Value: chat(true)})},
+		"agent writes what another said":        {agent, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: text(false)}), onBehalf("ann", packet("bob", "PA_ann", &livekit.DataPacket{Value: text(true)}))},
+		"agent chats for another":               {agent, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: chat(false)}), onBehalf("ann", packet("bob", "PA_ann", &livekit.DataPacket{Value: chat(true)}))},
 		"agent sends a file for another":        {agent, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: file()}), packet("ann", "PA_ann", &livekit.DataPacket{Value: file()})},
 		"agent sends a chunk for another":       {agent, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: chunk()}), packet("ann", "PA_ann", &livekit.DataPacket{Value: chunk()})},
 		"person writes for another":             {ann, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: text(false)}), packet("ann", "PA_ann", &livekit.DataPacket{Value: text(false)})},
-		"hidden agent writes what another said": {hiddenAgent, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: text(false)}), &livekit.DataPacket{ParticipantIdentity: "bob", Value: text(true)}},
+		"hidden agent writes what another said": {hiddenAgent, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: text(false)}), onBehalf("", &livekit.DataPacket{ParticipantIdentity: "bob", Value: text(true)})},
 		"hidden agent names itself":             {hiddenAgent, false, packet("ann", "PA_bob", &livekit.DataPacket{Value: text(false)}), &livekit.DataPacket{Value: text(false)}},
 		"hidden agent names nobody":             {hiddenAgent, false, &livekit.DataPacket{Value: text(false)}, &livekit.DataPacket{Value: text(false)}},
 		"hidden person writes for another":      {hidden, false, packet("bob", "PA_bob", &livekit.DataPacket{Value: text(false)}), &livekit.DataPacket{Value: text(false)}},
@@ -199,7 +204,7 @@ func FuzzStamp(f *testing.F) {
 		if p.Sequence != s.Sequence || !reliable && p.Sequence != 0 || (p.Kind == livekit.DataPacket_LOSSY) == reliable {
 			t.Fatalf("sequence %d, kind %v", p.Sequence, p.Kind)
 		}
-		if len(s.Packet) > len(raw)+64 {
+		if len(s.Packet) > len(raw)+len(p.DataStreamOnBehalfOfIdentity)+64 {
 			t.Fatalf("%d bytes made %d", len(raw), len(s.Packet))
 		}
 	})
