@@ -258,9 +258,13 @@ func TestGrantDefaults(t *testing.T) {
 		},
 		"an unknown source does not allow all": {
 			Grants{CanPublishSources: []string{"smell"}},
+			&livekit.ParticipantPermission{CanSubscribe: true, CanPublishData: true},
+		},
+		"a misspelt source does not allow unlabelled tracks": {
+			Grants{CanPublishSources: []string{"camera", "screenshare"}},
 			&livekit.ParticipantPermission{
 				CanPublish: true, CanSubscribe: true, CanPublishData: true,
-				CanPublishSources: []livekit.TrackSource{livekit.TrackSource_UNKNOWN},
+				CanPublishSources: []livekit.TrackSource{livekit.TrackSource_CAMERA},
 			},
 		},
 		"sources in any case": {

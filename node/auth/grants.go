@@ -61,11 +61,12 @@ func (g *Grants) GetCanPublishData() bool { return or(g.CanPublishData, g.GetCan
 func (g *Grants) GetCanUpdateOwnMetadata() bool { return or(g.CanUpdateOwnMetadata, false) }
 
 func (g *Grants) Permission() *livekit.ParticipantPermission {
+	sources := g.sources()
 	p := &livekit.ParticipantPermission{
 		CanSubscribe:          g.GetCanSubscribe(),
-		CanPublish:            g.GetCanPublish(),
+		CanPublish:            g.GetCanPublish() && (len(sources) > 0 || len(g.CanPublishSources) == 0),
 		CanPublishData:        g.GetCanPublishData(),
-		CanPublishSources:     g.Sources(),
+		CanPublishSources:     sources,
 		Hidden:                g.Hidden,
 		Recorder:              g.Recorder, //nolint:staticcheck // deprecated, but clients read it
 		Agent:                 g.Agent,    //nolint:staticcheck // deprecated, but clients read it
@@ -76,12 +77,14 @@ func (g *Grants) Permission() *livekit.ParticipantPermission {
 	return p
 }
 
-// Sources returns CanPublishSources as protobuf values. An unknown name becomes UNKNOWN and is
-// not omitted, because an empty list would allow every source.
-func (g *Grants) Sources() []livekit.TrackSource {
+// sources returns CanPublishSources as protobuf values. It omits a name that it does not know, because the value UNKNOWN
+// allows both audio and video. An empty result therefore does not mean that every source is allowed.
+func (g *Grants) sources() []livekit.TrackSource {
 	var out []livekit.TrackSource
 	for _, s := range g.CanPublishSources {
-		out = append(out, livekit.TrackSource(livekit.TrackSource_value[strings.ToUpper(s)]))
+		if v, known := livekit.TrackSource_value[strings.ToUpper(s)]; known {
+			out = append(out, livekit.TrackSource(v))
+		}
 	}
 	return out
 }

@@ -151,12 +151,12 @@ func (c *Call) inRoom(fn func(*forwarded)) {
 // permitted returns the tracks that a caller may publish.
 func permitted(tracks []media.Forwardable, p *livekit.ParticipantPermission) []media.Forwardable {
 	return slices.DeleteFunc(slices.Clone(tracks), func(t media.Forwardable) bool {
-		return !mayPublishSource(p, t.Info().Source)
+		return !livekit.MayPublish(p, t.Info().Type, t.Info().Source)
 	})
 }
 
-func mayPublishSource(p *livekit.ParticipantPermission, source livekit.TrackSource) bool {
-	return p.GetCanPublish() && (len(p.CanPublishSources) == 0 || slices.Contains(p.CanPublishSources, source))
+func maySpeak(p *livekit.ParticipantPermission) bool {
+	return livekit.MayPublish(p, livekit.TrackType_AUDIO, livekit.TrackSource_MICROPHONE)
 }
 
 // Press broadcasts a DTMF digit from the caller to the room. code is the RFC 4733 event code.
@@ -215,9 +215,7 @@ func (f *forwarded) handleCallerRequest(c *Caller, request proto.Message) (proto
 		if q.Permission != nil {
 			info.Permission = changedPermission(info.Permission, q.Permission)
 		}
-		const microphone = livekit.TrackSource_MICROPHONE
-		if c.Permitted != nil && !mayPublishSource(m.Info.Permission, microphone) &&
-			mayPublishSource(info.Permission, microphone) {
+		if c.Permitted != nil && !maySpeak(m.Info.Permission) && maySpeak(info.Permission) {
 			f.from.mute(livekit.TrackType_AUDIO, true)
 			_ = c.unit.Do(c.Permitted)
 		}

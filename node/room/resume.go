@@ -114,6 +114,7 @@ func (p *Participant) resendState() {
 	p.token.refresh()
 	p.sendMediaState()
 	p.publisher.Resumed()
+	p.publisher.RenewRequests()
 	p.data.Resumed()
 	p.dataRequestsUnsure = p.quirks.Has(quirks.LosesDataRequests)
 }

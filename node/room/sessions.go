@@ -98,6 +98,9 @@ func (ss *Sessions) evict(c roster.Change) {
 
 func (ss *Sessions) expire() {
 	for _, p := range ss.room.local {
+		if p.conn != nil {
+			p.publisher.ExpireRequests()
+		}
 		p.finishTakeover()
 		unanswered := uint32(0)
 		if !p.single() {

@@ -60,7 +60,9 @@ func (sim *simulation) start(s *livekit.SimulateScenario) {
 		sim.interrupt = beforeMessages
 	case *livekit.SimulateScenario_SpeakerUpdate:
 		seconds := min(max(int(v.SpeakerUpdate), 0), int(maxSimulated/time.Second))
-		sim.loudUntil = r.env.Now().Add(time.Duration(seconds) * time.Second)
+		if maySpeak(p.info.Permission) { // an active speaker takes priority over other participants
+			sim.loudUntil = r.env.Now().Add(time.Duration(seconds) * time.Second)
+		}
 	case *livekit.SimulateScenario_SwitchCandidateProtocol:
 		r.switchProtocol(p.identity, v.SwitchCandidateProtocol)
 		// Notify all nodes, because the client may rejoin on any of them.

@@ -74,6 +74,23 @@ func (p *Peer) Expect(e Expect) error {
 	return nil
 }
 
+// TrackID returns the ID of the announced relay track. For a backup codec, it differs from Sid.
+func (e *Expect) TrackID() relay.TrackID {
+	if e.Into != nil {
+		return e.Into.pub.track.ID()
+	}
+	return e.Sid
+}
+
+// Withdraw cancels the Expect with the given TrackID. It returns false if no such Expect is waiting for an m-line.
+func (p *Peer) Withdraw(id relay.TrackID) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	before := len(p.up.expected)
+	p.up.expected = slices.DeleteFunc(p.up.expected, func(e expected) bool { return e.TrackID() == id })
+	return len(p.up.expected) < before
+}
+
 // requestedMime returns the codec of the section's active publication or pending AddTrack request. The caller holds mu.
 func (u *uplink) requestedMime(s *sdp.Section) string {
 	if known := u.sections[s.Mid]; known != nil && known.TrackID == s.TrackID && known.pub != nil {
@@ -102,7 +119,7 @@ func (u *uplink) adopt() {
 		ids := extensionIDs(s.theirs.Extensions())
 		maps.Copy(u.ids, ids)
 		known := before[s.mid]
-		if known == nil || known.TrackID != s.theirs.TrackID {
+		if known == nil || known.TrackID != s.theirs.TrackID || known.Kind != s.theirs.Kind {
 			known = &upSection{since: u.offers}
 		} else {
 			delete(before, s.mid)
@@ -127,10 +144,7 @@ func (u *uplink) rejectExpected(s *sdp.Section) {
 	if i < 0 {
 		return
 	}
-	id := u.expected[i].Sid
-	if into := u.expected[i].Into; into != nil {
-		id = into.pub.track.ID()
-	}
+	id := u.expected[i].TrackID()
 	u.expected = slices.Delete(u.expected, i, i+1)
 	p.log.Info("track has no supported codec", "track", id)
 	p.post(func() { p.h.Unpublished(id) })

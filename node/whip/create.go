@@ -4,7 +4,6 @@ import (
 	"context"
 	"mime"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -122,7 +121,7 @@ func (h *Handler) prepare(w http.ResponseWriter, r *http.Request, publishes bool
 func (o *offer) allowed(g *auth.Grants) error {
 	perm := g.Permission()
 	for _, t := range o.tracks {
-		if !perm.CanPublish || len(perm.CanPublishSources) > 0 && !slices.Contains(perm.CanPublishSources, t.Source) {
+		if !livekit.MayPublish(perm, t.Type, t.Source) {
 			return &auth.Error{Kind: auth.NoGrant, Detail: "it lacks permission to publish " + strings.ToLower(t.Source.String())}
 		}
 	}

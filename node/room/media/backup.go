@@ -60,7 +60,8 @@ func (p *Publisher) requestBackup(req *livekit.AddTrackRequest) (livekit.Request
 		}
 	}
 	if v.info.Cid != req.Cid {
-		if err := p.peer.Expect(expectBackup(pub, v, req.Cid)); err != nil {
+		p.withdraw(v.track.ID())
+		if err := p.await(expectBackup(pub, v, req.Cid)); err != nil {
 			return livekit.RequestResponse_LIMIT_EXCEEDED, err.Error()
 		}
 		layers := req.Layers
@@ -97,7 +98,7 @@ func (p *Publisher) expectBackups(pub *publication) {
 		}
 		e := expectBackup(pub, v, v.info.Cid)
 		e.CodecCids, e.Streams = cidsOf(v.info), streamsOf(v.info)
-		if err := p.peer.Expect(e); err != nil {
+		if err := p.await(e); err != nil {
 			p.tracks.log.Debug("failed to restore backup codec after takeover", "track", pub.info.Sid, "err", err)
 		}
 	}

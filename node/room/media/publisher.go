@@ -1,6 +1,7 @@
 package media
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -25,9 +26,6 @@ const (
 	maxQueued  = 3  // requests waiting for the same cid to become free (LiveKit's value)
 	// MaxName is the maximum length in bytes of names that are sent to every client in the room.
 	MaxName = 256
-	// maxTrackBytes is the maximum size of an AddTrackRequest. It is many times what clients need.
-	maxTrackBytes = 8 << 10
-	maxFeatures   = 32 // audio features; the protocol defines 7
 )
 
 type Publisher struct {
@@ -36,18 +34,23 @@ type Publisher struct {
 	peer   *rtc.Peer
 
 	pending   map[string]*publication        // requested but not yet negotiated, by cid
-	queued    []*livekit.AddTrackRequest     // requests whose cid is in use, oldest first
+	queued    []queuedRequest                // requests whose cid is in use, oldest first
 	published map[relay.TrackID]*publication // by sid
 	forwarded map[string]*publication        // forwarded tracks, by sid in the source room
 	count     int                            // total number of tracks published so far
 	probeAt   time.Time                      // when RestartProbe should trigger a probe; zero if none is due
 	ended     []endedTrack                   // tracks whose unpublish notification is delayed
+	// requestedAt holds the tracks and backup codecs that await their m-line; see ExpireRequests.
+	requestedAt map[relay.TrackID]time.Time
 	// Permission specifies who may subscribe. If it is nil, everyone may.
 	Permission *livekit.SubscriptionPermission
 }
 
 func (t *Tracks) NewPublisher(p Participant, peer *rtc.Peer) *Publisher {
-	return &Publisher{tracks: t, p: p, peer: peer, pending: make(map[string]*publication), published: make(map[relay.TrackID]*publication)}
+	return &Publisher{
+		tracks: t, p: p, peer: peer, pending: make(map[string]*publication),
+		published: make(map[relay.TrackID]*publication), requestedAt: make(map[relay.TrackID]time.Time),
+	}
 }
 
 // Add handles an AddTrackRequest. The track itself arrives in one of the client's next offers.
@@ -63,19 +66,22 @@ func (p *Publisher) Add(req *livekit.AddTrackRequest) {
 }
 
 func (p *Publisher) add(req *livekit.AddTrackRequest) (livekit.RequestResponse_Reason, string) {
-	switch {
+	switch err := checkRequest(req); {
 	case req.Type != livekit.TrackType_AUDIO && req.Type != livekit.TrackType_VIDEO:
 		return livekit.RequestResponse_UNSUPPORTED_TYPE, "only audio and video tracks can be added"
-	case req.Cid == "" || len(req.Cid) > MaxName || len(req.Name) > MaxName:
-		return livekit.RequestResponse_INVALID_REQUEST, "a cid is required, and cid and name must be at most 256 bytes"
-	case !mayPublish(p.p.Info().Permission, req.Source):
-		return livekit.RequestResponse_NOT_ALLOWED, "not allowed to publish this source"
-	case req.Sid != "":
+	case err != nil:
+		return livekit.RequestResponse_INVALID_REQUEST, err.Error()
+	case req.Sid != "": // it has the kind and the source of a track that is permitted, whatever the request says
 		return p.requestBackup(req)
+	case !livekit.SourceFits(req.Type, req.Source):
+		return livekit.RequestResponse_INVALID_REQUEST, fmt.Sprintf("a track of type %v cannot have the source %v", req.Type, req.Source)
+	case !p.mayPublish(req.Type, req.Source):
+		return livekit.RequestResponse_NOT_ALLOWED, "not allowed to publish this source"
 	}
 	pub := p.pending[req.Cid]
 	switch {
 	case pub != nil: // duplicate of a pending request
+		p.requestedAt[relay.TrackID(pub.info.Sid)] = p.tracks.node.Now()
 	case p.uses(req.Cid):
 		return p.queue(req)
 	case len(p.pending) >= maxPending || len(p.published) >= maxTracks:
@@ -98,7 +104,7 @@ func (p *Publisher) add(req *livekit.AddTrackRequest) (livekit.RequestResponse_R
 				e.CodecCids = append(e.CodecCids, c.Cid)
 			}
 		}
-		if err := p.peer.Expect(e); err != nil {
+		if err := p.await(e); err != nil {
 			return livekit.RequestResponse_LIMIT_EXCEEDED, err.Error()
 		}
 		p.pending[req.Cid] = pub
@@ -113,9 +119,8 @@ func (p *Publisher) Publishable() []*livekit.Codec {
 	return quirks.Publishable(p.tracks.codecs, p.p.Join().Client)
 }
 
-// mayPublish reports whether a permission allows publishing a source. An empty source list allows all sources.
-func mayPublish(p *livekit.ParticipantPermission, source livekit.TrackSource) bool {
-	return p.CanPublish && (len(p.CanPublishSources) == 0 || slices.Contains(p.CanPublishSources, source))
+func (p *Publisher) mayPublish(kind livekit.TrackType, source livekit.TrackSource) bool {
+	return livekit.MayPublish(p.p.Info().Permission, kind, source)
 }
 
 func expect(pub *publication) rtc.Expect {
@@ -146,11 +151,12 @@ func (p *Publisher) queue(req *livekit.AddTrackRequest) (livekit.RequestResponse
 	if same >= maxQueued || len(p.pending)+len(p.queued) >= maxPending {
 		return livekit.RequestResponse_LIMIT_EXCEEDED, "too many queued tracks with that cid"
 	}
-	p.queued = append(p.queued, proto.Clone(req).(*livekit.AddTrackRequest))
+	p.queued = append(p.queued, queuedRequest{proto.CloneOf(req), p.tracks.node.Now()})
 	return livekit.RequestResponse_QUEUED, "the previous track with this cid has not ended yet"
 }
 
 func (p *Publisher) Started(t rtc.Published) {
+	delete(p.requestedAt, t.Track.ID())
 	if pub := p.published[t.Sid]; pub != nil {
 		p.backupStarted(pub, t)
 		return
@@ -207,11 +213,11 @@ func (p *Publisher) Stopped(id relay.TrackID) {
 	}
 	p.retract(pub)
 	p.p.Changed()
-	i := slices.IndexFunc(p.queued, func(req *livekit.AddTrackRequest) bool { return req.Cid == pub.cid })
+	i := slices.IndexFunc(p.queued, func(q queuedRequest) bool { return q.Cid == pub.cid })
 	if i >= 0 && !p.uses(pub.cid) {
 		next := p.queued[i]
 		p.queued = slices.Delete(p.queued, i, i+1)
-		p.Add(next)
+		p.Add(next.AddTrackRequest)
 	}
 }
 
@@ -224,6 +230,7 @@ func (p *Publisher) retract(pub *publication) {
 	for i, v := range pub.variants {
 		p.tracks.setLocal(v.track.ID(), local{})
 		if i > 0 {
+			p.withdraw(v.track.ID())
 			v.track.Close()
 		}
 	}
@@ -239,7 +246,7 @@ func (p *Publisher) Close() {
 // to comply, or may not comply at all.
 func (p *Publisher) Permitted() {
 	end := func(pub *publication) bool {
-		if mayPublish(p.p.Info().Permission, pub.info.Source) {
+		if p.mayPublish(pub.info.Type, pub.info.Source) {
 			return false
 		}
 		p.peer.Unpublish(relay.TrackID(pub.info.Sid))
@@ -270,42 +277,6 @@ func (p *Publisher) TellScreenEnded() {
 		tell(pub)
 	}
 }
-
-// Limits on the entries and size of a SubscriptionPermission, which is sent to every node of the room.
-const (
-	maxPermissions     = 1000
-	maxPermissionBytes = 64 << 10
-)
-
-// Permit sets who may subscribe. It immediately stops sending tracks to nodes that are no longer entitled to them,
-// without waiting for those nodes to learn of the new permission.
-func (p *Publisher) Permit(s *livekit.SubscriptionPermission) {
-	n := len(s.GetTrackPermissions())
-	for _, t := range s.GetTrackPermissions() {
-		n += len(t.GetTrackSids())
-	}
-	if n > maxPermissions || proto.Size(s) > maxPermissionBytes {
-		p.tracks.node.Refuse(rejection.Name)
-		p.tracks.log.Debug("subscription permission rejected: too large", "identity", p.p.Info().Identity, "entries", n)
-		return
-	}
-	p.Permission = s
-	m := &roster.Member{Member: &roompb.Member{Permission: s}}
-	for _, pub := range p.published {
-		for _, v := range pub.variants {
-			id := v.track.ID()
-			p.tracks.setLocal(id, local{v.track, m.Restricted()})
-			for node := range p.tracks.exchange.Nodes() {
-				if !p.tracks.entitled(node, m, pub.info.Sid) {
-					p.tracks.node.Revoke(node, id)
-				}
-			}
-		}
-	}
-	p.p.Changed()
-}
-
-func (p *Publisher) restricted() bool { return p.Permission != nil && !p.Permission.AllParticipants }
 
 func (p *Publisher) UpdateAudio(u *livekit.UpdateLocalAudioTrack) {
 	pub := p.published[relay.TrackID(u.GetTrackSid())]

@@ -24,6 +24,9 @@ func (p *Publisher) Continue(t *livekit.TrackPublishedResponse, known *livekit.T
 	if t.GetCid() == "" || len(t.Cid) > MaxName || len(p.pending) >= maxPending {
 		return false
 	}
+	if p.find(claimed.GetSid()) != nil { // listed twice
+		return true
+	}
 	if known == nil {
 		switch m, info := p.tracks.roster.Track(claimed.GetSid()); {
 		case m != nil && m.Info.Sid == p.p.Info().Sid:
@@ -36,14 +39,14 @@ func (p *Publisher) Continue(t *livekit.TrackPublishedResponse, known *livekit.T
 	}
 	info := proto.Clone(known).(*livekit.TrackInfo)
 	info.Muted = muted
-	if !mayPublish(p.p.Info().Permission, info.Source) {
+	if !p.mayPublish(info.Type, info.Source) {
 		p.p.Tell(&livekit.TrackUnpublishedResponse{TrackSid: info.Sid})
 		return true
 	}
 	pub := &publication{info: info, cid: t.Cid, resumed: true, known: true}
 	e := expect(pub)
 	e.CodecCids, e.Streams = cidsOf(info.Codecs[0]), streamsOf(info.Codecs[0])
-	if err := p.peer.Expect(e); err != nil {
+	if err := p.await(e); err != nil {
 		return false
 	}
 	p.pending[t.Cid] = pub
@@ -101,19 +104,6 @@ func withCodecs(t *livekit.TrackInfo, sessionCodecs []byte) *livekit.TrackInfo {
 		}
 	}
 	return t
-}
-
-// plausible reports whether client-supplied track info is within the size limits. The limits matter because the info is
-// broadcast to the whole room.
-func plausible(t *livekit.TrackInfo) bool {
-	const maxLayers, maxCodecs = 3, 4
-	if len(t.Name) > MaxName || len(t.Stream) > MaxName || len(t.MimeType) > MaxName ||
-		len(t.Codecs) == 0 || len(t.Codecs) > maxCodecs || len(t.Layers) > maxLayers || len(t.AudioFeatures) > maxFeatures {
-		return false
-	}
-	return !slices.ContainsFunc(t.Codecs, func(c *livekit.SimulcastCodecInfo) bool {
-		return len(c.Layers) > maxLayers || len(c.Cid) > MaxName || len(c.SdpCid) > MaxName || len(c.MimeType) > MaxName
-	})
 }
 
 func (p *Publisher) Awaits() bool { return len(p.pending) > 0 }

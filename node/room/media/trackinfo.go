@@ -95,10 +95,7 @@ func codecOf(info *livekit.TrackInfo, mime string) *livekit.SimulcastCodecInfo {
 // enabledCodec returns the enabled codec with the given name ("vp9" or "video/VP8"), falling back to the first enabled
 // codec of that kind.
 func enabledCodec(enabled []*livekit.Codec, kind livekit.TrackType, codec string) string {
-	prefix := "video/"
-	if kind == livekit.TrackType_AUDIO {
-		prefix = "audio/"
-	}
+	prefix := mimePrefix(kind)
 	if !strings.Contains(codec, "/") {
 		codec = prefix + codec
 	}
