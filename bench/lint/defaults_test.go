@@ -16,6 +16,7 @@ var defaultSources = map[string]string{
 	"capacity.encoders":                     "node/limits/overload: encodersPerCore, minEncoders",
 	"limit.max_attributes_size":             "node/signal: MaxAttributes",
 	"limit.max_data_blobs_size":             "node/room/data: defaultBlobBytes",
+	"limit.max_data_tracks_per_participant": "node/room/data: MaxTracks",
 	"limit.max_metadata_size":               "node/signal: MaxMetadata",
 	"limit.max_participant_identity_length": "node/signal: MaxName",
 	"limit.max_participant_name_length":     "node/room/media: MaxName",

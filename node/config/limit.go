@@ -9,6 +9,7 @@ type Limit struct {
 	SubscriptionLimitAudio       uint32 `yaml:"subscription_limit_audio"`
 	MaxMetadataSize              uint32 `yaml:"max_metadata_size"`
 	MaxAttributesSize            uint32 `yaml:"max_attributes_size"`
+	MaxLKAttributesSize          uint32 `yaml:"max_lk_attributes_size"`
 	MaxRoomNameLength            uint32 `yaml:"max_room_name_length"`
 	MaxParticipantIdentityLength uint32 `yaml:"max_participant_identity_length"`
 	MaxParticipantNameLength     uint32 `yaml:"max_participant_name_length"`
@@ -16,6 +17,7 @@ type Limit struct {
 	MaxDataBlobKeyLength             uint32 `yaml:"max_data_blob_key_length"`
 	MaxDataBlobsSize                 uint32 `yaml:"max_data_blobs_size"`
 	MaxDataTrackCustomEncodingLength uint32 `yaml:"max_data_track_custom_encoding_length"`
+	MaxDataTracksPerParticipant      uint32 `yaml:"max_data_tracks_per_participant"`
 }
 
 var limitFields = []Field{
@@ -44,6 +46,10 @@ var limitFields = []Field{
 		Doc: "Bytes of all attributes of a participant or an agent dispatch. 0 means 65536, the maximum.",
 	},
 	{
+		Key: "limit.max_lk_attributes_size", Example: "2048", ptr: func(c *Config) any { return &c.Limit.MaxLKAttributesSize },
+		Doc: "Bytes of the attributes whose names start with \"lk.\", which agents set. Unless it is 0, they\ndo not count toward a lowered limit.max_attributes_size.",
+	},
+	{
 		Key: "limit.max_room_name_length", Example: "256", ptr: func(c *Config) any { return &c.Limit.MaxRoomNameLength },
 		Doc: "Bytes in a room name. 0 means 256, the maximum.",
 	},
@@ -66,5 +72,9 @@ var limitFields = []Field{
 	{
 		Key: "limit.max_data_track_custom_encoding_length", Example: "32", ptr: func(c *Config) any { return &c.Limit.MaxDataTrackCustomEncodingLength },
 		Doc: "Bytes in the name of a data track's custom frame or schema encoding. With 0, only the\nlimit of 1024 bytes on the whole publish request applies.",
+	},
+	{
+		Key: "limit.max_data_tracks_per_participant", Example: "20", ptr: func(c *Config) any { return &c.Limit.MaxDataTracksPerParticipant },
+		Doc: "Data tracks that one participant publishes at a time. 0 means 32, the maximum.",
 	},
 }

@@ -1,13 +1,14 @@
 package ingress
 
 import (
-	"slices"
+	"cmp"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/ingress/feed"
+	"maille/node/limits/sizelimit"
 	"maille/node/room/media"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -28,6 +29,13 @@ func (s *Service) check(in *meshpb.Ingress) error {
 		if err := check(info); err != nil {
 			return err
 		}
+	}
+	// An encoder would otherwise bypass the limits, or learn of them only when it connects.
+	limits := sizelimit.Set(s.deps.Config.Current().Limit)
+	if err := cmp.Or(
+		limits.CheckJoin(info.RoomName, info.ParticipantIdentity, info.ParticipantMetadata, nil), limits.CheckName(info.ParticipantName),
+	); err != nil {
+		return invalid("%v", err)
 	}
 	if info.InputType != livekit.IngressInput_WHIP_INPUT {
 		if err := feed.CheckOptions(s.options(info)); err != nil {
@@ -79,13 +87,13 @@ func checkNames(info *livekit.IngressInfo) error {
 }
 
 func checkSources(info *livekit.IngressInfo) error {
-	among := func(source livekit.TrackSource, allowed ...livekit.TrackSource) bool {
-		return source == livekit.TrackSource_UNKNOWN || slices.Contains(allowed, source)
+	fits := func(kind livekit.TrackType, source livekit.TrackSource) bool {
+		return livekit.TrackSource_name[int32(source)] != "" && livekit.SourceFits(kind, source)
 	}
-	if !among(info.Audio.GetSource(), livekit.TrackSource_MICROPHONE, livekit.TrackSource_SCREEN_SHARE_AUDIO) {
+	if !fits(livekit.TrackType_AUDIO, info.Audio.GetSource()) {
 		return invalid("audio.source must be MICROPHONE or SCREEN_SHARE_AUDIO")
 	}
-	if !among(info.Video.GetSource(), livekit.TrackSource_CAMERA, livekit.TrackSource_SCREEN_SHARE) {
+	if !fits(livekit.TrackType_VIDEO, info.Video.GetSource()) {
 		return invalid("video.source must be CAMERA or SCREEN_SHARE")
 	}
 	return nil

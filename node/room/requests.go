@@ -237,7 +237,7 @@ func (r *Room) checkUpdate(old *livekit.ParticipantInfo, name, metadata string, 
 	if err := limits.CheckMetadata(metadata); err != nil && metadata != old.Metadata {
 		return err
 	}
-	if err := limits.CheckAttributes(attributes); err != nil && size > sizelimit.AttributesSize(old.Attributes) {
+	if err := limits.CheckAttributeUpdate(old.Attributes, attributes); err != nil {
 		return err
 	}
 	if size > signal.MaxAttributes || !r.spaceFor(old.Identity, name, metadata, attributes) {

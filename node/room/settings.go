@@ -15,7 +15,10 @@ func (r *Room) applySettings() {
 	a, l := r.env.Audio(), r.env.Limits()
 	r.tracks.Speech = audio.Thresholds{DBov: uint8(a.ActiveLevel), ActivePercent: uint8(a.MinPercentile), Smoothing: uint8(a.SmoothIntervals)}
 	r.tracks.SubscriptionLimits = [2]uint32{relay.Audio: l.SubscriptionLimitAudio, relay.Video: l.SubscriptionLimitVideo}
-	r.data.Limits = data.Limits{BlobKey: l.MaxDataBlobKeyLength, BlobBytes: l.MaxDataBlobsSize, CustomEncoding: l.MaxDataTrackCustomEncodingLength}
+	r.data.Limits = data.Limits{
+		BlobKey: l.MaxDataBlobKeyLength, BlobBytes: l.MaxDataBlobsSize,
+		CustomEncoding: l.MaxDataTrackCustomEncodingLength, Tracks: l.MaxDataTracksPerParticipant,
+	}
 }
 
 // levelInterval returns how often audio levels are evaluated.

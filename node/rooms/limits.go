@@ -26,12 +26,14 @@ func excessiveLimits(cfg config.Config) (out []*adminpb.Problem) {
 		{"subscription_limit_audio", l.SubscriptionLimitAudio, rtc.MaxSubscriptions},
 		{"max_metadata_size", l.MaxMetadataSize, signal.MaxMetadata},
 		{"max_attributes_size", l.MaxAttributesSize, signal.MaxAttributes},
+		{"max_lk_attributes_size", l.MaxLKAttributesSize, signal.MaxAttributes},
 		{"max_room_name_length", l.MaxRoomNameLength, state.MaxName},
 		{"max_participant_identity_length", l.MaxParticipantIdentityLength, signal.MaxName},
 		{"max_participant_name_length", l.MaxParticipantNameLength, signal.MaxMetadata},
 		{"max_data_blob_key_length", l.MaxDataBlobKeyLength, data.MaxBlobKey},
 		{"max_data_blobs_size", l.MaxDataBlobsSize, data.MaxBlobBytes},
 		{"max_data_track_custom_encoding_length", l.MaxDataTrackCustomEncodingLength, data.MaxTrackInfo},
+		{"max_data_tracks_per_participant", l.MaxDataTracksPerParticipant, data.MaxTracks},
 	} {
 		if s.value > s.maximum {
 			out = append(out, &adminpb.Problem{

@@ -5,6 +5,7 @@ package sizelimit
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"maille/node/config"
 )
@@ -31,7 +32,38 @@ func (s Set) CheckMetadata(metadata string) error {
 
 // CheckAttributes checks the attributes of a participant or a dispatch.
 func (s Set) CheckAttributes(attributes map[string]string) error {
-	return check("attribute size", AttributesSize(attributes), s.MaxAttributesSize)
+	return s.CheckAttributeUpdate(nil, attributes)
+}
+
+// CheckAttributeUpdate is like CheckAttributes, but accepts attributes that have not grown. They may have been set under a
+// higher limit.
+func (s Set) CheckAttributeUpdate(before, after map[string]string) error {
+	old, oldLK := s.attributeSizes(before)
+	size, sizeLK := s.attributeSizes(after)
+	if err := check("attribute size", size, s.MaxAttributesSize); err != nil && size > old {
+		return err
+	}
+	if err := check("attribute size", sizeLK, s.MaxLKAttributesSize); err != nil && sizeLK > oldLK {
+		return fmt.Errorf("%w for lk. attributes", err)
+	}
+	return nil
+}
+
+// attributeSizes returns the bytes that count toward MaxAttributesSize, and those that count toward MaxLKAttributesSize.
+func (s Set) attributeSizes(attributes map[string]string) (size, sizeLK int) {
+	for k, v := range attributes {
+		if s.MaxLKAttributesSize > 0 && strings.HasPrefix(k, "lk.") {
+			sizeLK += len(k) + len(v)
+		} else {
+			size += len(k) + len(v)
+		}
+	}
+	return size, sizeLK
+}
+
+// CheckName checks the name of an ingress's participant.
+func (s Set) CheckName(name string) error {
+	return check("name length", len(name), s.MaxParticipantNameLength)
 }
 
 // CheckJoin checks a participant who joins a room. As on LiveKit's server, the limit on its name applies only to

@@ -64,6 +64,12 @@ func blobKey(k *livekit.DataBlobKey) (string, bool) {
 	return string(b), err == nil && len(b) <= MaxBlobKey
 }
 
+// mayStoreBlobs accepts the permission that LiveKit's server requires, and also the one that lets a participant send the
+// same bytes to everyone.
+func mayStoreBlobs(p *livekit.ParticipantPermission) bool {
+	return p.CanUpdateMetadata || p.CanPublishData
+}
+
 func (c *Client) StoreBlob(req *livekit.StoreDataBlobRequest) {
 	key, ok := blobKey(req.GetBlob().GetKey())
 	limits := c.hub.Limits
@@ -75,8 +81,8 @@ func (c *Client) StoreBlob(req *livekit.StoreDataBlobRequest) {
 		c.p.Answer(req, livekit.RequestResponse_INVALID_REQUEST, fmt.Sprintf("data blob is invalid: its key is limited to %d bytes", limits.BlobKey))
 	case exceeds(req.Blob.Key.GetSchemaId().GetEncoding().GetCustom(), limits.CustomEncoding):
 		c.p.Answer(req, livekit.RequestResponse_INVALID_REQUEST, encodingTooLong)
-	case !c.p.Info().Permission.CanPublishData:
-		c.p.Answer(req, livekit.RequestResponse_NOT_ALLOWED, "the canPublishData permission is required")
+	case !mayStoreBlobs(c.p.Info().Permission):
+		c.p.Answer(req, livekit.RequestResponse_NOT_ALLOWED, "the canUpdateOwnMetadata or canPublishData permission is required")
 	case !c.blobs.put(key, req.Blob.Contents, total):
 		c.p.Answer(req, livekit.RequestResponse_LIMIT_EXCEEDED, fmt.Sprintf("blob limit exceeded: at most %d bytes per blob, %d blobs, and %d bytes in total", maxBlob, maxBlobs, total))
 	default:

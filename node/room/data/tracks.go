@@ -1,6 +1,7 @@
 package data
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -15,7 +16,7 @@ import (
 )
 
 const (
-	maxTracks    = 32 // per participant; each track is announced to every client
+	MaxTracks    = 32 // per participant; each track is announced to every client
 	maxTrackName = 256
 	MaxTrackInfo = 1024 // size of the whole publish request, in bytes
 )
@@ -25,13 +26,17 @@ func (c *Client) PublishTrack(req *livekit.PublishDataTrackRequest) {
 		c.p.Answer(req, why, text)
 		return
 	}
-	info := &livekit.DataTrackInfo{
-		PubHandle: req.PubHandle, Sid: sid.New(sid.DataTrack), Name: req.Name, Encryption: req.Encryption,
-		FrameEncoding: req.FrameEncoding, Schema: req.Schema,
-	}
+	info := newTrackInfo(req)
 	c.add(info)
 	c.p.Tell(&livekit.PublishDataTrackResponse{Info: info})
 	c.p.Changed()
+}
+
+func newTrackInfo(req *livekit.PublishDataTrackRequest) *livekit.DataTrackInfo {
+	return &livekit.DataTrackInfo{
+		PubHandle: req.PubHandle, Sid: sid.New(sid.DataTrack), Name: req.Name, Encryption: req.Encryption,
+		FrameEncoding: req.FrameEncoding, Schema: req.Schema,
+	}
 }
 
 func (c *Client) mayPublish(req *livekit.PublishDataTrackRequest) (livekit.RequestResponse_Reason, string) {
@@ -48,7 +53,7 @@ func (c *Client) mayPublish(req *livekit.PublishDataTrackRequest) (livekit.Reque
 		return livekit.RequestResponse_INVALID_REQUEST, encodingTooLong
 	case c.published[uint16(req.PubHandle)] != nil:
 		return livekit.RequestResponse_DUPLICATE_HANDLE, "the handle is in use"
-	case len(c.published) >= maxTracks:
+	case len(c.published) >= int(min(cmp.Or(c.hub.Limits.Tracks, MaxTracks), MaxTracks)):
 		return livekit.RequestResponse_LIMIT_EXCEEDED, "too many data tracks"
 	}
 	for _, t := range c.published {
@@ -65,8 +70,8 @@ func (c *Client) add(info *livekit.DataTrackInfo) {
 }
 
 func (c *Client) UnpublishTrack(req *livekit.UnpublishDataTrackRequest) {
-	t := c.published[uint16(min(req.PubHandle, math.MaxUint16))]
-	if t == nil {
+	t := c.published[uint16(req.PubHandle)]
+	if t == nil || t.info.PubHandle != req.PubHandle {
 		c.p.Answer(req, livekit.RequestResponse_NOT_FOUND, "no data track with that handle")
 		return
 	}
@@ -95,17 +100,16 @@ func (c *Client) Republish(list []*livekit.PublishDataTrackResponse, owned []str
 	unused := slices.Clone(owned)
 	for _, l := range list {
 		claimed := l.GetInfo()
-		if why, _ := c.mayPublish(&livekit.PublishDataTrackRequest{
+		req := &livekit.PublishDataTrackRequest{
 			PubHandle: claimed.GetPubHandle(), Name: claimed.GetName(), Encryption: claimed.GetEncryption(),
 			FrameEncoding: claimed.GetFrameEncoding(), Schema: claimed.GetSchema(),
-		}); why != livekit.RequestResponse_OK {
+		}
+		if why, _ := c.mayPublish(req); why != livekit.RequestResponse_OK {
 			continue
 		}
-		own := proto.Clone(claimed).(*livekit.DataTrackInfo)
-		if i := slices.Index(unused, own.Sid); i >= 0 {
-			unused = slices.Delete(unused, i, i+1)
-		} else {
-			own.Sid = sid.New(sid.DataTrack)
+		own := newTrackInfo(req) // only what mayPublish has checked
+		if i := slices.Index(unused, claimed.Sid); i >= 0 {
+			own.Sid, unused = claimed.Sid, slices.Delete(unused, i, i+1)
 		}
 		c.add(own)
 		changed = true
