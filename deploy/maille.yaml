@@ -285,6 +285,10 @@ room:
   max_playout_delay_ms: 0
   # Whether the server API may unmute a track, whoever muted it.
   remote_unmute: false
+  # Minimum number of seconds for which RemoveParticipant revokes tokens, even if the token in
+  # use expires sooner. Unless it is 0, the call also revokes those of an identity that the room
+  # does not know, if they are over a minute old. Must be identical on all nodes.
+  revocation_s: 0
   # Whether to set the participant attribute maille.node to the name of the participant's
   # node, as older versions did, for programs that read it. It is visible in apps that list
   # all attributes.
@@ -333,6 +337,9 @@ limit:
   max_metadata_size: 0
   # Bytes of all attributes of a participant or an agent dispatch. 0 means 65536, the maximum.
   max_attributes_size: 0
+  # Bytes of the attributes whose names start with "lk.", which agents set. Unless it is 0, they
+  # do not count toward a lowered limit.max_attributes_size.
+  max_lk_attributes_size: 0
   # Bytes in a room name. 0 means 256, the maximum.
   max_room_name_length: 0
   # Bytes in a participant's identity. 0 means 256, the maximum.
@@ -347,6 +354,8 @@ limit:
   # Bytes in the name of a data track's custom frame or schema encoding. With 0, only the
   # limit of 1024 bytes on the whole publish request applies.
   max_data_track_custom_encoding_length: 0
+  # Data tracks that one participant publishes at a time. 0 means 32, the maximum.
+  max_data_tracks_per_participant: 0
 
 # Encoders that publish through the Ingress API. Transcoding requires ffmpeg on this node.
 ingress:

@@ -44,6 +44,19 @@ func Revoke(c *Claims, now time.Time) Revocation {
 	return v
 }
 
+// Earlier is like Revoke, but leaves out the tokens that a backend may issue immediately afterwards: those of the current
+// second, and those without an issue time that outlast c.
+func Earlier(c *Claims, now time.Time) Revocation {
+	v := Revoke(c, now.Truncate(time.Second).Add(-time.Millisecond))
+	v.ExpiresUntil = c.Expires
+	return v
+}
+
+// Remaining returns for how long a token that expires at the given time, or one refreshed from it until now, is accepted.
+func Remaining(expires, now time.Time) time.Duration {
+	return max(expires.Sub(now), minRefreshTTL) + Leeway
+}
+
 // Unseen stands in for the claims of a participant whose token this node has not seen. It assumes the default validity,
 // so a revocation of these claims lasts for DefaultTTL.
 func Unseen(room, identity string, now time.Time) *Claims {
@@ -60,6 +73,11 @@ func (c *Claims) ForRevoke() *Claims {
 // server API gives this time in seconds (revoke_token_ts), as tokens do.
 func (v Revocation) Before(at time.Time) Revocation {
 	v.IssuedUntil = at.Add(-time.Millisecond) // nodes exchange times in milliseconds
+	return v.LastingUntil(at)
+}
+
+// LastingUntil returns a copy of v that does not expire before at.
+func (v Revocation) LastingUntil(at time.Time) Revocation {
 	v.ExpiresUntil = later(v.ExpiresUntil, at)
 	return v
 }
@@ -79,8 +97,8 @@ func (c *Claims) issued() time.Time {
 
 func (v *Revocation) expired(now time.Time) bool { return now.After(v.ExpiresUntil.Add(Leeway)) }
 
-// covers reports whether v invalidates c, which must be for the same room and identity.
-func (v *Revocation) covers(c *Claims) bool {
+// Covers reports whether v invalidates c, which must be for the same room and identity.
+func (v *Revocation) Covers(c *Claims) bool {
 	if at := c.issued(); !at.IsZero() {
 		return !at.After(v.IssuedUntil)
 	}
@@ -149,7 +167,7 @@ func (r *Revoked) Void(c *Claims, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	v, ok := r.set[subject{c.Video.Room, c.Identity}]
-	return ok && !v.expired(now) && v.covers(c)
+	return ok && !v.expired(now) && v.Covers(c)
 }
 
 func (r *Revoked) Get(room, identity string) (v Revocation, ok bool) {

@@ -141,7 +141,7 @@ func TestParseErrors(t *testing.T) {
 		},
 		"unknown key like no other": {
 			"room:\n  xxxxxxxxxxxxxxxx: 1\n",
-			"maille.yaml:2: unknown key \"room.xxxxxxxxxxxxxxxx\"; expected one of room.auto_create, room.enabled_codecs, room.empty_timeout_s, room.departure_timeout_s, room.max_participants, room.loudest, room.min_playout_delay_ms, room.max_playout_delay_ms, room.remote_unmute, room.node_attribute, room.room_configurations\n    xxxxxxxxxxxxxxxx:",
+			"maille.yaml:2: unknown key \"room.xxxxxxxxxxxxxxxx\"; expected one of room.auto_create, room.enabled_codecs, room.empty_timeout_s, room.departure_timeout_s, room.max_participants, room.loudest, room.min_playout_delay_ms, room.max_playout_delay_ms, room.remote_unmute, room.revocation_s, room.node_attribute, room.room_configurations\n    xxxxxxxxxxxxxxxx:",
 		},
 		"number": {
 			"ports:\n  link: quic\n",

@@ -18,6 +18,7 @@ type Room struct {
 	Loudest           uint32      `yaml:"loudest"`
 	MinPlayoutDelayMS uint32      `yaml:"min_playout_delay_ms"`
 	MaxPlayoutDelayMS uint32      `yaml:"max_playout_delay_ms"`
+	RevocationS       uint32      `yaml:"revocation_s"`
 	RemoteUnmute      bool        `yaml:"remote_unmute"`
 	NodeAttribute     bool        `yaml:"node_attribute"`
 	AutoCreate        OnByDefault `yaml:"auto_create"`
@@ -67,6 +68,10 @@ var roomFields = []Field{
 	{
 		Key: "room.remote_unmute", Example: "false", ptr: func(c *Config) any { return &c.Room.RemoteUnmute },
 		Doc: "Whether the server API may unmute a track, whoever muted it.",
+	},
+	{
+		Key: "room.revocation_s", Example: "670", ptr: func(c *Config) any { return &c.Room.RevocationS },
+		Doc: "Minimum number of seconds for which RemoveParticipant revokes tokens, even if the token in\nuse expires sooner. Unless it is 0, the call also revokes those of an identity that the room\ndoes not know, if they are over a minute old. Must be identical on all nodes.",
 	},
 	{
 		Key: "room.node_attribute", Example: "false", ptr: func(c *Config) any { return &c.Room.NodeAttribute },

@@ -124,25 +124,18 @@ func (p *Participant) update(u *livekit.UpdateParticipantRequest) (*livekit.Part
 	if err := p.describe(u.Name, u.Metadata, u.Attributes); err != nil {
 		return nil, err
 	}
-	changes := changelog.Described(u.Name, u.Metadata, u.Attributes)
+	changes, old := changelog.Described(u.Name, u.Metadata, u.Attributes), p.info.Permission
 	if u.Permission != nil {
-		p.info.Permission = changedPermission(p.info.Permission, u.Permission)
+		p.info.Permission = changedPermission(old, u.Permission)
 		p.applyPermission()
 		changes = append(changes, &roompb.Change{Field: roompb.Change_PERMISSION})
 	}
 	p.Record(changes...)
+	if u.Permission != nil {
+		p.limitEarlierTokens(old)
+	}
 	p.token.refresh()
 	return p.member().Info, nil
-}
-
-// changedPermission returns the permissions after an update. The recorder and agent flags describe what a participant
-// is, so only a token can set them. A host could otherwise switch off the recording indicator.
-//
-//nolint:staticcheck // the flags are deprecated, but clients read them
-func changedPermission(old, requested *livekit.ParticipantPermission) *livekit.ParticipantPermission {
-	out := proto.CloneOf(requested)
-	out.Recorder, out.Agent = old.GetRecorder(), old.GetAgent()
-	return out
 }
 
 // UpdateSubscriptions subscribes or unsubscribes on behalf of a participant.

@@ -52,6 +52,9 @@ type Env interface {
 	// RevokeTokens revokes the tokens with these claims on all nodes.
 	RevokeTokens(c *auth.Claims, before time.Time)
 	TokenRevoked(c *auth.Claims) bool
+	// LimitPermission stores a limit on all nodes. PermissionLimit returns the latest one, or nil.
+	LimitPermission(*roompb.PermissionLimit)
+	PermissionLimit(room, identity string) *roompb.PermissionLimit
 	// ICEServers returns the STUN and TURN servers for a client with the given claims.
 	ICEServers(c *auth.Claims) []*livekit.ICEServer
 

@@ -243,6 +243,7 @@ func withoutH264(enabled []string) []string {
 }
 
 func (r *Room) enter(p *Participant, c signal.Conn) {
+	p.applyPermissionLimit()
 	p.conn, p.session.Socket = c, true
 	p.info.State = livekit.ParticipantInfo_JOINED
 	r.local[p.identity] = p

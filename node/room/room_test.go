@@ -97,19 +97,21 @@ func (a *loneNode) Now() time.Time {
 	return time.Now()
 }
 
-func (a *loneNode) Isolated() bool                                   { return false }
-func (a *loneNode) Observe(connevent.Event)                          {}
-func (a *loneNode) DataBudget() *delivery.Budget                     { return new(delivery.Budget) }
-func (a *loneNode) Overload() *overload.Gate                         { return nil }
-func (a *loneNode) CPU() float64                                     { return 0 }
-func (a *loneNode) LinkRTT(string) time.Duration                     { return 0 }
-func (a *loneNode) LinkFailedWithin(string, time.Duration) bool      { return false }
-func (a *loneNode) Admit(string, []string) bool                      { return true }
-func (a *loneNode) AgreedNow() time.Time                             { return a.Now() }
-func (a *loneNode) OthersServing() bool                              { return false }
-func (a *loneNode) Idle(*Room)                                       {}
-func (a *loneNode) ShareChanges(string, *roompb.Tombstone)           {}
-func (a *loneNode) SharedChanges(_, _, _ string) []*roompb.Tombstone { return nil }
+func (a *loneNode) Isolated() bool                                      { return false }
+func (a *loneNode) Observe(connevent.Event)                             {}
+func (a *loneNode) DataBudget() *delivery.Budget                        { return new(delivery.Budget) }
+func (a *loneNode) Overload() *overload.Gate                            { return nil }
+func (a *loneNode) CPU() float64                                        { return 0 }
+func (a *loneNode) LinkRTT(string) time.Duration                        { return 0 }
+func (a *loneNode) LinkFailedWithin(string, time.Duration) bool         { return false }
+func (a *loneNode) Admit(string, []string) bool                         { return true }
+func (a *loneNode) AgreedNow() time.Time                                { return a.Now() }
+func (a *loneNode) OthersServing() bool                                 { return false }
+func (a *loneNode) LimitPermission(*roompb.PermissionLimit)             {}
+func (a *loneNode) PermissionLimit(_, _ string) *roompb.PermissionLimit { return nil }
+func (a *loneNode) Idle(*Room)                                          {}
+func (a *loneNode) ShareChanges(string, *roompb.Tombstone)              {}
+func (a *loneNode) SharedChanges(_, _, _ string) []*roompb.Tombstone    { return nil }
 
 // holds reports whether a participant is connected to the room on this node.
 func (r *Room) holds(identity string) (ok bool) {

@@ -16,6 +16,7 @@ import (
 	"maille/node/rtc"
 	"maille/placement/policy"
 	"maille/proto/livekit"
+	roompb "maille/proto/room"
 	"maille/relay"
 	"maille/relay/fault"
 	"maille/relay/link"
@@ -92,7 +93,13 @@ func (e env) RevokeTokens(c *auth.Claims, before time.Time) {
 	if !before.IsZero() {
 		v = v.Before(before)
 	}
-	e.s.cfg.Revocations.Revoke(v)
+	e.s.cfg.Revocations.Revoke(v.LastingUntil(e.AgreedNow().Add(e.s.revocationTime())))
+}
+
+func (e env) LimitPermission(limit *roompb.PermissionLimit) { e.s.cfg.Revocations.SetLimit(limit) }
+
+func (e env) PermissionLimit(room, identity string) *roompb.PermissionLimit {
+	return e.s.cfg.Revocations.Limit(room, identity)
 }
 
 func (e env) Forward(from *room.Room, identity, to string, failed func()) {

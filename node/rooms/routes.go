@@ -129,19 +129,30 @@ func (r routes) participants(
 }
 
 // remove implements RemoveParticipant. An explicit revoke_token_ts also applies to a participant who is not in the
-// room, or whose room has closed. The response is then NotFound, as from LiveKit's server.
+// room, or whose room has closed. The response is then NotFound, as from LiveKit's server by default. With
+// room.revocation_s, the call behaves as it does there with token_revocation.
 func (r routes) remove(
 	ctx context.Context, q *livekit.RoomParticipantIdentity,
 ) (*livekit.RemoveParticipantResponse, error) {
 	out := new(livekit.RemoveParticipantResponse)
 	err := r.callOccupied(ctx, q.Room, removeParticipant.with(q, out))
-	if status.Code(err) == codes.NotFound && q.RevokeTokenTs != 0 && validName(q.Room) && validName(q.Identity) {
-		return out, cmp.Or(r.revokeAbsent(q), err)
+	explicit, always := q.RevokeTokenTs != 0, r.service.revocationTime() > 0
+	if status.Code(err) != codes.NotFound || !explicit && !always || !validName(q.Room) || !validName(q.Identity) {
+		return out, err
+	}
+	if failure := r.revokeAbsent(q); failure != nil || explicit && always {
+		return out, failure
 	}
 	return out, err
 }
 
-// revokeAbsent revokes the tokens that were issued before revoke_token_ts.
+// revocationTime returns room.revocation_s.
+func (s *Service) revocationTime() time.Duration {
+	return min(time.Duration(s.cfg.Config.Current().Room.RevocationS)*time.Second, auth.MaxLifetime)
+}
+
+// revokeAbsent revokes the tokens that were issued before revoke_token_ts. Without it, the tokens of the last minute stay
+// valid, because a backend may remove an earlier session of the participant whom it is admitting.
 func (r routes) revokeAbsent(q *livekit.RoomParticipantIdentity) error {
 	now := r.service.mesh.Cluster().AgreedNow()
 	before, err := room.RevokeBefore(q, now)
@@ -149,7 +160,7 @@ func (r routes) revokeAbsent(q *livekit.RoomParticipantIdentity) error {
 		err = r.service.cfg.Revocations.CheckQuota(q.Room)
 	}
 	if err == nil {
-		env{r.service}.RevokeTokens(auth.Unseen(q.Room, q.Identity, now), before)
+		env{r.service}.RevokeTokens(auth.Unseen(q.Room, q.Identity, now), cmp.Or(before, now.Add(-auth.Leeway)))
 	}
 	return err
 }

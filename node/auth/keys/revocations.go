@@ -13,6 +13,7 @@ import (
 	"maille/node/limits/rejection"
 	"maille/node/store"
 	linkpb "maille/proto/link"
+	roompb "maille/proto/room"
 )
 
 // The quota of revocationsKind allows about 300 bytes per entry. Each entry has its own lifetime.
@@ -34,6 +35,7 @@ const (
 type Revocations struct {
 	store    *store.Store
 	table    *store.Table[*linkpb.Revocation]
+	limits   *store.Table[*roompb.PermissionLimit] // see permissions.go
 	merged   auth.Revoked
 	overflow auth.Revoked // revocations beyond their room's quota; separate, so that they cannot evict others
 	watchers []func(*linkpb.Revocation)
@@ -45,6 +47,7 @@ type Revocations struct {
 func NewRevocations(s *store.Store, refused *rejection.Counts, log *slog.Logger) *Revocations {
 	byRoom := func(v *linkpb.Revocation) []string { return []string{v.Room} }
 	r := &Revocations{store: s, table: store.NewTable(s, revocationsKind, byRoom), refused: refused, log: log}
+	r.limits = store.NewTable(s, limitsKind, func(l *roompb.PermissionLimit) []string { return []string{l.Room} })
 	r.table.Watch(func(id string) {
 		if v, ok := r.table.Get(id); ok {
 			r.Enforce(v)
@@ -80,8 +83,7 @@ func (r *Revocations) Add(v *linkpb.Revocation) {
 			return
 		}
 	}
-	subject := sha256.Sum256([]byte(v.Room + "\x00" + v.Identity))
-	id := fmt.Sprintf("%x/%d/%d", subject[:16], v.IssuedUntilMs, v.ExpiresUntilMs)
+	id := fmt.Sprintf("%s/%d/%d", subjectID(v.Room, v.Identity), v.IssuedUntilMs, v.ExpiresUntilMs)
 	life := time.Until(time.UnixMilli(v.ExpiresUntilMs).Add(auth.Leeway))
 	if _, stored := r.table.Get(id); stored || life <= 0 {
 		return
@@ -91,16 +93,25 @@ func (r *Revocations) Add(v *linkpb.Revocation) {
 	}
 }
 
+func subjectID(room, identity string) string {
+	sum := sha256.Sum256([]byte(room + "\x00" + identity))
+	return fmt.Sprintf("%x", sum[:16])
+}
+
 // CheckQuota returns a ResourceExhausted error if no further revocations can be stored for a room.
 func (r *Revocations) CheckQuota(room string) error {
+	return r.checkRoomQuota(revocationsKind, room, r.table.Count(room))
+}
+
+func (r *Revocations) checkRoomQuota(kind store.Kind, room string, stored int) error {
 	limit := maxRoomRevocations
 	for _, u := range r.store.Usage() {
-		if u.Prefix == revocationsKind.Prefix && (u.Entries > u.MaxEntries/2 || u.Bytes > u.MaxBytes/2) {
+		if u.Prefix == kind.Prefix && (u.Entries > u.MaxEntries/2 || u.Bytes > u.MaxBytes/2) {
 			limit = reservedRoomRevocations
 		}
 	}
-	if r.table.Count(room) >= limit {
-		return status.Errorf(codes.ResourceExhausted, "room %q has reached its limit of %d token revocations; retry when the revoked tokens have expired", room, limit)
+	if stored >= limit {
+		return status.Errorf(codes.ResourceExhausted, "room %q has reached its limit of %d %s; retry when their tokens have expired", room, limit, kind.Name)
 	}
 	return nil
 }

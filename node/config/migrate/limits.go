@@ -1,7 +1,9 @@
 package migrate
 
 import (
+	"cmp"
 	"fmt"
+	"time"
 )
 
 // A builtIn is a limit that LiveKit lets an operator set, and that is fixed in a node. A test compares the values with
@@ -14,8 +16,6 @@ type builtIn struct {
 
 var builtInLimits = []builtIn{
 	{"limit.max_agent_dispatches_per_room", 100, "dispatches"},
-	{"limit.max_data_tracks_per_participant", 32, "data tracks"},
-	{"limit.max_lk_attributes_size", 64 << 10, "bytes for all attributes"},
 	{"limit.signal_message_size_limit", 4095 << 10, "bytes"},
 	{"limit.agent_signal_message_size_limit", 4095 << 10, "bytes"},
 	{"limit.max_api_request_body_size", 10 << 20, "bytes"},
@@ -36,9 +36,13 @@ func builtInRules() (rules []rule) {
 	return rules
 }
 
+// defaultRevocationTime is LiveKit's default for token_revocation.ttl.
+const defaultRevocationTime = 11*time.Minute + 10*time.Second
+
 func (t *translation) tokenRevocation() {
-	const enabled = "token_revocation.enabled"
+	const enabled, ttl = "token_revocation.enabled", "token_revocation.ttl"
 	if t.flag(enabled) {
-		t.note(refused, "RemoveParticipant always revokes a participant's tokens, but a change of permissions does not", enabled)
+		d := cmp.Or(max(t.duration(ttl), 0), defaultRevocationTime)
+		t.set("room.revocation_s", int64((d+time.Second-1)/time.Second), enabled, ttl)
 	}
 }

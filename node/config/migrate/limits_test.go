@@ -16,8 +16,6 @@ func TestBuiltInLimitsMatchTheManual(t *testing.T) {
 	}
 	rows := map[string]string{
 		"limit.max_agent_dispatches_per_room":   "Dispatches per room",
-		"limit.max_data_tracks_per_participant": "Data tracks per participant",
-		"limit.max_lk_attributes_size":          "Attributes of a participant",
 		"limit.signal_message_size_limit":       "Signalling message",
 		"limit.agent_signal_message_size_limit": "Signalling message",
 		"limit.max_api_request_body_size":       "Request body",

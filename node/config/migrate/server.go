@@ -15,8 +15,9 @@ const (
 var accessRules = []rule{
 	{"keys[] key_file", Translated, "`keys`. The key file takes precedence.", (*translation).keys},
 	{
-		in("token_revocation", "enabled? ttl"), Unnecessary,
-		"`RemoveParticipant` always revokes tokens until they expire, but a change of permissions does not, so `enabled: true` is refused", (*translation).tokenRevocation,
+		in("token_revocation", "enabled? ttl"), Translated,
+		"`room.revocation_s`. Without it, a removal still revokes a participant's tokens, and a withdrawn permission still limits them.",
+		(*translation).tokenRevocation,
 	},
 }
 
@@ -105,7 +106,8 @@ var roomRules = []rule{
 	{"room.enable_full_room_in_webhooks?", Unsupported, "track events carry only the room's name and SID; call ListRooms for the rest", nil},
 	sameNumbers(in("limit", `num_tracks bytes_per_sec subscription_limit_video subscription_limit_audio max_metadata_size
 		max_attributes_size max_room_name_length max_participant_identity_length max_participant_name_length
-		max_data_blob_key_length max_data_blobs_size max_data_track_custom_encoding_length`),
+		max_data_blob_key_length max_data_blobs_size max_data_track_custom_encoding_length
+		max_lk_attributes_size max_data_tracks_per_participant`),
 		0, "the same keys. Where LiveKit has no limit or a higher one, the [built-in limit](limits.md) applies."),
 	{
 		in("room", "max_metadata_size max_room_name_length max_participant_identity_length"), Translated,
