@@ -46,6 +46,9 @@ func restrict(c *livekit.RoomConfiguration, regions []string) {
 // request must all fit in one inter-node message.
 const maxSettingsSize = 3 << 19
 
+// maxAgents limits the agents in a room's settings, each of which starts a job. It matches LiveKit's default.
+const maxAgents = 100
+
 // CheckSettings returns a *signal.Error if a room cannot be created with c. For an existing room, only the region
 // limit of c applies.
 func (s *Service) CheckSettings(room string, c *livekit.RoomConfiguration) error {
@@ -70,7 +73,13 @@ func (s *Service) CheckSettings(room string, c *livekit.RoomConfiguration) error
 		return invalidSettings("room settings are limited to %d bytes, got %d", maxSettingsSize, size)
 	}
 	err := s.limits().CheckRoom(room)
+	if len(c.GetAgents()) > maxAgents {
+		return invalidSettings("room settings can list at most %d agents, got %d", maxAgents, len(c.GetAgents()))
+	}
 	for _, agent := range c.GetAgents() {
+		if max(len(agent.GetAgentName()), len(agent.GetDeployment())) > signal.MaxName {
+			return invalidSettings("an agent's agent_name and deployment must be at most %d bytes each", signal.MaxName)
+		}
 		err = cmp.Or(err, s.limits().CheckMetadata(agent.GetMetadata()), s.limits().CheckAttributes(agent.GetAttributes()))
 	}
 	if err != nil {
