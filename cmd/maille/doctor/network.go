@@ -113,9 +113,10 @@ func (e *examination) ports(ctx context.Context) {
 		}
 		e.port(ctx, l, name)
 	}
-	if len(e.findings) == before && e.Running {
+	healthy := !slices.ContainsFunc(e.findings[before:], func(f Finding) bool { return f.Status != OK })
+	if healthy && e.Running {
 		e.report(OK, "", "the node is running and listens on its ports")
-	} else if len(e.findings) == before {
+	} else if healthy {
 		e.report(OK, "", "the node is not running, and its ports are free")
 	}
 	e.report(OK, "", "firewalls cannot be checked from here: clients need %s, and other nodes %s", strings.Join(clients, " "), strings.Join(nodes, " "))
@@ -134,6 +135,10 @@ func (e *examination) port(ctx context.Context, l config.Listener, name string) 
 			return // a UDP port cannot be probed, and binding it could take packets from the node
 		}
 		conn, err := e.dial(ctx, addr)
+		if err != nil && strings.HasPrefix(l.Key, "sip.") && len(e.cfg.SIP.Trunks) == 0 {
+			e.report(OK, "", "%s: the node opens %s once a trunk exists, and its configuration has none", l.Key, name)
+			return
+		}
 		if err != nil {
 			e.report(Failed, "restart the node if you changed its configuration", "%s: the running node does not listen on %s", l.Key, name)
 			return
