@@ -3,6 +3,7 @@ package sip
 import (
 	"encoding/binary"
 	"math"
+	"strconv"
 	"strings"
 	"time"
 
@@ -13,8 +14,8 @@ import (
 
 // DTMF digits arrive as RTP telephone events (RFC 4733), in SIP INFO requests, or as tones in the audio.
 
-// dtmfDigits holds the digits for event codes 0 to 11.
-const dtmfDigits = "0123456789*#"
+// dtmfDigits holds the digits for event codes 0 to 15. Participants receive the letters in lower case, as from LiveKit.
+const dtmfDigits = "0123456789*#abcd"
 
 // dtmfMethod is a way of sending digits, as a bit. A higher value is more reliable.
 type dtmfMethod uint8
@@ -192,7 +193,7 @@ func (e eventPacket) continues(last eventPacket, step int) bool {
 }
 
 // parseInfoDTMF returns the digit in the body of a SIP INFO request. An application/dtmf body is just the digit; in
-// application/dtmf-relay the digit follows "Signal=". Some systems encode * and # as 10 and 11.
+// application/dtmf-relay the digit follows "Signal=". Some systems send the event code, such as 11 for #.
 func parseInfoDTMF(contentType, body string) (digit byte, ok bool) {
 	switch kind, _ := splitHeaderValue(contentType); kind {
 	case "application/dtmf":
@@ -206,11 +207,9 @@ func parseInfoDTMF(contentType, body string) (digit byte, ok bool) {
 	default:
 		return 0, false
 	}
-	switch body = strings.TrimSpace(body); body {
-	case "10":
-		return '*', true
-	case "11":
-		return '#', true
+	body = strings.ToLower(strings.TrimSpace(body))
+	if code, err := strconv.ParseUint(body, 10, 8); err == nil && int(code) < len(dtmfDigits) {
+		return dtmfDigits[code], true
 	}
 	if len(body) != 1 || !strings.Contains(dtmfDigits, body) {
 		return 0, false

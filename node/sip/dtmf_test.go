@@ -1,6 +1,7 @@
 package sip
 
 import (
+	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -205,6 +206,11 @@ func TestParseInfoDTMF(t *testing.T) {
 		{"application/dtmf-relay", "Signal= #\nDuration=160", "#"},
 		{"application/DTMF-relay;charset=x", "Duration=160\r\nSignal=*", "*"},
 		{"application/dtmf", "11", "#"},
+		{"application/dtmf", "12", "a"},
+		{"application/dtmf", "D", "d"},
+		{"application/dtmf-relay", "Signal=B", "b"},
+		{"application/dtmf-relay", "Signal=15", "d"},
+		{"application/dtmf-relay", "Signal=16", ""}, // hook flash
 		{"application/dtmf", "7\r\n", "7"},
 		{"application/dtmf-relay", "Duration=160", ""},
 		{"application/dtmf-relay", "Signal", ""},
@@ -215,4 +221,39 @@ func TestParseInfoDTMF(t *testing.T) {
 			t.Errorf("%s %q: %q %v, want %q", tc.kind, tc.body, k, ok, tc.want)
 		}
 	}
+}
+
+// The event codes are those of RFC 4733 section 3.2.
+func TestAllSixteenDigitsAsEvents(t *testing.T) {
+	l := newSession()
+	check(t, l.acceptOffer(phoneSDP("m=audio 4000 RTP/AVP 8 101|a=rtpmap:101 telephone-event/8000")))
+	socket := new(eventSocket)
+	l.conn = socket
+	var s dtmfSender
+	for s.add("0123456789*#ABcd"); s.queue != ""; {
+		l.sendDTMF(&s, new(dsp.Frame))
+	}
+	var r eventReceiver
+	received := ""
+	for code, p := range socket.firsts {
+		if digit, ok := r.receive(p, 8000, int64(code)*int64(time.Second)); ok && int(p.Payload[0]) == code {
+			received += string(digit)
+		}
+	}
+	if received != "0123456789*#abcd" {
+		t.Errorf("sent and received %q", received)
+	}
+}
+
+// eventSocket keeps the first packet of each telephone event.
+type eventSocket struct {
+	net.PacketConn
+	firsts []*rtp.Packet
+}
+
+func (s *eventSocket) WriteTo(b []byte, _ net.Addr) (int, error) {
+	if p := new(rtp.Packet); p.Unmarshal(slices.Clone(b)) == nil && p.Marker {
+		s.firsts = append(s.firsts, p)
+	}
+	return len(b), nil
 }

@@ -27,11 +27,12 @@ type dtmfSender struct {
 	timestamp uint32 // RTP timestamp of the current digit
 }
 
-// add queues digits, where "w" stands for a pause. It is safe to call from any goroutine.
+// add queues digits, where "w" stands for a pause. It ignores case and skips other characters, and is safe to call from
+// any goroutine.
 func (s *dtmfSender) add(more string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, k := range more {
+	for _, k := range strings.ToLower(more) {
 		if (k == 'w' || strings.ContainsRune(dtmfDigits, k)) && len(s.queue) < maxQueuedDigits {
 			s.queue += string(k)
 		}

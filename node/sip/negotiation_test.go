@@ -223,7 +223,7 @@ func TestOfferInAnEstablishedCall(t *testing.T) {
 		t.Errorf("the same offer got another answer:\n%s\n%s", first, l.answer())
 	}
 	const want = "m=image 0 udptl t38|m=audio 5000 RTP/SAVP 96 9 8 0 111 102|a=rtpmap:96 opus/48000/2|a=rtpmap:9 G722/8000|a=rtpmap:8 PCMA/8000|" +
-		"a=rtpmap:0 PCMU/8000|a=rtpmap:111 telephone-event/8000|a=fmtp:111 0-11|a=rtpmap:102 telephone-event/48000|a=fmtp:102 0-11|" +
+		"a=rtpmap:0 PCMU/8000|a=rtpmap:111 telephone-event/8000|a=fmtp:111 0-15|a=rtpmap:102 telephone-event/48000|a=fmtp:102 0-15|" +
 		"a=crypto:5 AES_CM_128_HMAC_SHA1_32 inline:OURS|a=ptime:20|a=sendrecv"
 	if got := l.offer(); mediaLines(got) != want || !bytes.Contains(got, []byte("o=- 5000 2 ")) {
 		t.Errorf("offer:\n%s\nwant version 2 and %s", got, want)

@@ -142,7 +142,7 @@ func (f format) describe(m *sdp.MediaDescription) {
 	switch {
 	case f.dtmf:
 		m.WithValueAttribute("rtpmap", fmt.Sprintf("%d telephone-event/%d", f.pt, f.rate))
-		m.WithValueAttribute("fmtp", fmt.Sprintf("%d 0-11", f.pt))
+		m.WithValueAttribute("fmtp", fmt.Sprintf("%d 0-15", f.pt))
 	case f.codec == dsp.Opus:
 		m.WithValueAttribute("rtpmap", fmt.Sprintf("%d %s/%d/2", f.pt, f.codec, f.rate)) // RFC 7587 section 7
 	default:

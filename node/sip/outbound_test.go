@@ -62,7 +62,7 @@ func TestHeadersBecomeAttributes(t *testing.T) {
 
 func TestDTMFSender(t *testing.T) {
 	var s dtmfSender
-	s.add("1w#x")
+	s.add("1w#xAdWеE")
 	heard, frames := "", 0
 	for s.queue != "" {
 		if key, frame, ok := s.next(); ok && frame == 0 {
@@ -70,8 +70,8 @@ func TestDTMFSender(t *testing.T) {
 		}
 		frames++
 	}
-	if want := 2*(digitFrames+gapFrames) + waitFrames; heard != "1#" || frames != want {
-		t.Errorf("%q in %d frames, want 1# in %d", heard, frames, want)
+	if want := 4*(digitFrames+gapFrames) + 2*waitFrames; heard != "1#ad" || frames != want {
+		t.Errorf("%q in %d frames, want 1#ad in %d", heard, frames, want)
 	}
 	s.add(strings.Repeat("1", 10*maxQueuedDigits))
 	if len(s.queue) > maxQueuedDigits {

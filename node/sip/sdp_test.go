@@ -15,11 +15,11 @@ func TestOffers(t *testing.T) {
 	for name, tc := range map[string]struct{ media, answer, fails string }{
 		"typical provider offer": {
 			"m=audio 4000 RTP/AVP 8 0 101\r\na=rtpmap:101 telephone-event/8000\r\n",
-			"m=audio 5000 RTP/AVP 8 101|a=rtpmap:8 PCMA/8000|a=rtpmap:101 telephone-event/8000|a=fmtp:101 0-11|a=ptime:20|a=sendrecv", "",
+			"m=audio 5000 RTP/AVP 8 101|a=rtpmap:8 PCMA/8000|a=rtpmap:101 telephone-event/8000|a=fmtp:101 0-15|a=ptime:20|a=sendrecv", "",
 		},
 		"Opus, with events of two clocks": {
 			"m=audio 4000 RTP/AVP 0 96 97 98\r\na=rtpmap:96 opus/48000/2\r\na=rtpmap:97 telephone-event/8000\r\na=rtpmap:98 telephone-event/48000\r\n",
-			"m=audio 5000 RTP/AVP 96 98|a=rtpmap:96 opus/48000/2|a=rtpmap:98 telephone-event/48000|a=fmtp:98 0-11|a=ptime:20|a=sendrecv", "",
+			"m=audio 5000 RTP/AVP 96 98|a=rtpmap:96 opus/48000/2|a=rtpmap:98 telephone-event/48000|a=fmtp:98 0-15|a=ptime:20|a=sendrecv", "",
 		},
 		"SRTP": {
 			"m=audio 4000 RTP/SAVP 0\r\na=crypto:1 F8_128_HMAC_SHA1_80 " + key + "\r\na=crypto:2 AES_CM_128_HMAC_SHA1_32 " + key + "|2^20\r\n",

@@ -6,12 +6,12 @@ import (
 )
 
 // keypad lists the DTMF digits row by row.
-const keypad = "123456789*0#"
+const keypad = "123a456b789c*0#d"
 
-// dtmfFrequencies holds the frequencies of the keypad's four rows and three columns, in Hz (ITU-T Q.23).
-var dtmfFrequencies = [...]float64{697, 770, 852, 941, 1209, 1336, 1477}
+// dtmfFrequencies holds the frequencies of the keypad's four rows and four columns, in Hz (ITU-T Q.23).
+var dtmfFrequencies = [...]float64{697, 770, 852, 941, 1209, 1336, 1477, 1633}
 
-const keypadRows, keypadColumns = 4, 3
+const keypadRows, keypadColumns = 4, 4
 
 // DTMFTone fills f with the given frame of a digit's tone.
 func DTMFTone(digit byte, frame int, f *Frame) {

@@ -198,7 +198,7 @@ func TestMusicAndCallTonesAreNotDTMF(t *testing.T) {
 			}
 		}
 	}
-	for _, tones := range [][]float64{{425}, {350, 440}, {480, 620}, {1100}, {697}, {1336}, {697, 1633}, {697, 770, 1209}, {950, 1400, 1800}} {
+	for _, tones := range [][]float64{{425}, {350, 440}, {480, 620}, {1100}, {697}, {1336}, {697, 1800}, {697, 770, 1209}, {950, 1400, 1800}} {
 		if got := detect(chord(1, tones...)); got != "" {
 			t.Errorf("%v Hz: detected %q", tones, got)
 		}
@@ -209,5 +209,26 @@ func BenchmarkToneDetector(b *testing.B) {
 	var d toneDetector
 	for i := 0; b.Loop(); i++ {
 		d.write(speech(i)[:], 0)
+	}
+}
+
+func TestFourthColumn(t *testing.T) {
+	for digit, row := range map[byte]float64{'a': 697, 'b': 770, 'c': 852, 'd': 941} {
+		var want, got Frame
+		detected := ""
+		d := toneDetector{report: func(digit byte, _ int64) { detected += string(digit) }}
+		for frame := range 4 {
+			for k := range want {
+				at := 2 * math.Pi * float64(frame*FrameSize+k) / Rate
+				want[k] = float32(0.2*math.Sin(row*at) + 0.2*math.Sin(1633*at))
+			}
+			d.write(want[:], 0)
+		}
+		if detected != string(digit) {
+			t.Fatalf("detected %q, want %c", detected, digit)
+		}
+		if DTMFTone(digit, 3, &got); got != want {
+			t.Errorf("the tone of %c has other frequencies", digit)
+		}
 	}
 }
