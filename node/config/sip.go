@@ -130,6 +130,10 @@ func (v *validation) sip() {
 		case len(t.Addresses) == 0 && t.Username == "":
 			v.invalid("sip.trunks", "entry %d has neither addresses nor a username and password, so anyone could call", i+1)
 		}
+		v.sipEntries(i+1, "numbers", t.Numbers, CheckSIPNumber)
+		if t.Register == nil { // a line also takes calls from its registrar
+			v.sipEntries(i+1, "addresses", t.Addresses, CheckSIPSource)
+		}
 		for _, a := range t.Addresses {
 			if _, err := ParseNetwork(a); err != nil {
 				v.invalid("sip.trunks", "entry %d contains %q, which is not an IP address or CIDR prefix", i+1, a)

@@ -15,6 +15,9 @@ func TestTrunks(t *testing.T) {
 		"[{addresses: [192.0.2.1]}]":                                         "unique name",
 		"[{name: a, addresses: 192.0.2.1}, {name: a, addresses: 192.0.2.2}]": "unique name",
 		"[{name: a, addresses: [sip.example.org]}]":                          "not an IP address or CIDR prefix",
+		"[{name: a, addresses: ['::ffff:192.0.2.1']}]":                       "could never take a call",
+		"[{name: a, addresses: 192.0.2.1, numbers: ['sip:1@b']}]":            "could never take a call",
+		"[{name: a, addresses: 192.0.2.1, numbers: ['sip:1@b', '1']}]":       "",
 		"[{name: a, adress: 192.0.2.1}]":                                     "unknown key",
 		"{name: a}":                                                          "must be a list of trunks",
 	} {

@@ -64,7 +64,7 @@ func (r *Registry) putRule(ctx context.Context, tx *store.Tx, old, rule *livekit
 		scoped = r.owns(previous, rule) // an operator's edit does not widen a scope's rule by accident
 	}
 	MarkScoped(rule, scoped)
-	if err := cmp.Or(r.checkRule(rule), r.checkScope(scope, rule), r.checkQuota(old, rule)); err != nil {
+	if err := cmp.Or(r.checkRule(rule), checkUsableRule(old, rule), r.checkScope(scope, rule), r.checkQuota(old, rule)); err != nil {
 		return nil, err
 	}
 	if err := tx.Lock(ctx, pinLocks, pinOf(rule)); err != nil {

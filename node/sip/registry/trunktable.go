@@ -33,11 +33,11 @@ type trunkTable[T storedTrunk, U any] struct {
 	*store.Table[T]
 	registry *Registry
 	fields   func(T) trunkFields
-	check    func(T) error
+	check    func(old, t T) error // old is nil for a new trunk
 	apply    func(T, *U) (T, error)
 }
 
-func newTrunkTable[T storedTrunk, U any](r *Registry, kind store.Kind, fields func(T) trunkFields, check func(T) error, apply func(T, *U) (T, error)) *trunkTable[T, U] {
+func newTrunkTable[T storedTrunk, U any](r *Registry, kind store.Kind, fields func(T) trunkFields, check func(old, t T) error, apply func(T, *U) (T, error)) *trunkTable[T, U] {
 	return &trunkTable[T, U]{store.NewTable[T](r.store, kind, nil), r, fields, check, apply}
 }
 
@@ -50,7 +50,7 @@ func (tt *trunkTable[T, U]) create(ctx context.Context, t T) (T, error) {
 	}
 	f := tt.fields(t)
 	*f.id, *f.createdAt = "ST_"+rand.Text()[:12], timestamppb.Now()
-	return store.Transact(ctx, tt.registry.store, func(tx *store.Tx) (T, error) { return tt.save(ctx, tx, t) })
+	return store.Transact(ctx, tt.registry.store, func(tx *store.Tx) (T, error) { return tt.save(ctx, tx, nil, t) })
 }
 
 // update replaces a trunk or, if replacement is nil, applies changes to it.
@@ -81,13 +81,13 @@ func (tt *trunkTable[T, U]) update(ctx context.Context, id string, replacement T
 		if *f.password == "" && t.GetAuthUsername() == old.GetAuthUsername() {
 			*f.password = *stored.password
 		}
-		return tt.save(ctx, tx, t)
+		return tt.save(ctx, tx, old, t)
 	})
 }
 
 // save validates and stores a trunk, and returns it without its password.
-func (tt *trunkTable[T, U]) save(ctx context.Context, tx *store.Tx, t T) (T, error) {
-	if err := tt.check(t); err != nil {
+func (tt *trunkTable[T, U]) save(ctx context.Context, tx *store.Tx, old, t T) (T, error) {
+	if err := tt.check(old, t); err != nil {
 		return nil, err
 	}
 	f := tt.fields(t)

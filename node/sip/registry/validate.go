@@ -52,27 +52,22 @@ func CheckParticipant(metadata string, attributes map[string]string) error {
 
 // checkInbound rejects trunks that would accept calls from anyone. LiveKit's server is more permissive and accepts them
 // if they list a phone number.
-func (r *Registry) checkInbound(t *livekit.SIPInboundTrunkInfo) error {
+func (r *Registry) checkInbound(old, t *livekit.SIPInboundTrunkInfo) error {
 	if len(t.AllowedAddresses) == 0 && (t.AuthUsername == "" || t.AuthPassword == "") {
 		return invalid("the trunk would accept calls from anyone: set allowed_addresses to the SIP provider's addresses, or set auth_username and auth_password")
-	}
-	for _, a := range t.AllowedAddresses {
-		if _, err := config.ParseNetwork(a); err != nil {
-			return invalid("allowed_addresses contains %.64q, which is not an IP address or network", a)
-		}
 	}
 	return cmp.Or(
 		checkText("auth_username", t.AuthUsername), checkText("auth_realm", t.AuthRealm),
 		checkText("numbers", t.Numbers...), checkText("allowed_numbers", t.AllowedNumbers...),
-		r.checkTrunk(t),
+		checkUsableInbound(old, t), r.checkTrunk(t),
 	)
 }
 
-func (r *Registry) checkOutbound(t *livekit.SIPOutboundTrunkInfo) error {
+func (r *Registry) checkOutbound(old, t *livekit.SIPOutboundTrunkInfo) error {
 	if len(t.Numbers) == 0 {
 		return invalid("numbers is empty: set it to the phone numbers to use as caller ID")
 	}
-	if err := cmp.Or(CheckDialing(t), checkText("numbers", t.Numbers...), r.checkTrunk(t)); err != nil {
+	if err := cmp.Or(CheckDialing(t), checkText("numbers", t.Numbers...), checkUsableOutbound(old, t), r.checkTrunk(t)); err != nil {
 		return err
 	}
 	// Each call checks the resolved address. An IP address can be refused earlier.
