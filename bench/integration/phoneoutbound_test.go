@@ -356,7 +356,7 @@ func TestOutboundCallFailures(t *testing.T) {
 			}
 		}})
 		for _, tc := range []struct{ trunk, to, code, status string }{
-			{trunk, "busy", "resource_exhausted", "486"},
+			{trunk, "busy", "failed_precondition", "486"},
 			{wrong, "+33601", "permission_denied", "401"},
 			{trunk, "away", "canceled", ""},
 			{trunk, "a@b", "invalid_argument", ""},

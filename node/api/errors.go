@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"maille/relay/fault"
 )
@@ -121,6 +123,8 @@ func writeError(w http.ResponseWriter, err error) {
 	for _, d := range status.Convert(err).Details() {
 		if info, ok := d.(*errdetails.ErrorInfo); ok {
 			maps.Copy(meta, info.Metadata)
+		} else if encoded, err := proto.Marshal(status.Convert(err).Proto()); err == nil { // where LiveKit's Go SDK finds typed details
+			meta["error_details"] = base64.StdEncoding.EncodeToString(encoded)
 		}
 	}
 	code := codeOf(err)

@@ -130,7 +130,8 @@ func askInTurn(
 		nodes = nodes[1:]
 		a, failed := ask(node)
 		code := status.Code(failed)
-		timedOut := ctx.Err() == nil && (code == codes.DeadlineExceeded || code == codes.Canceled)
+		answered := len(status.Convert(failed).Details()) > 0 // only a handler adds details, such as a phone's SIP status
+		timedOut := !answered && ctx.Err() == nil && (code == codes.DeadlineExceeded || code == codes.Canceled)
 		_, down := errors.AsType[*cluster.UnreachableError](failed)
 		switch {
 		case nodeFailed(failed) && kind == reads:

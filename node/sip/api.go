@@ -7,13 +7,16 @@ import (
 	"strings"
 	"time"
 
+	"github.com/emiago/sipgo/sip"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"maille/node/api"
 	"maille/node/auth"
 	"maille/node/cluster"
+	"maille/node/room/sid"
 	"maille/node/sip/registry"
 	"maille/placement/state"
 	"maille/proto/livekit"
@@ -26,8 +29,32 @@ const (
 	transferMethod cluster.Method[*livekit.TransferSIPParticipantRequest, *livekit.TransferSIPParticipantResponse] = "TransferSIPParticipant"
 )
 
-// answerTimeout is how long an API call waits for the phone to be answered. It matches LiveKit's server.
-const answerTimeout = 80 * time.Second
+const (
+	// answerTimeout is the default ringing timeout of an API call that waits for the answer, and unattendedRingingTimeout
+	// that of an outbound call for which none waits. Both match LiveKit's server.
+	answerTimeout            = 80 * time.Second
+	unattendedRingingTimeout = 3 * time.Minute
+	// maxRingingTimeout caps a request's own ringing timeout, during which it occupies a call slot of the API.
+	maxRingingTimeout = time.Hour
+	// setupTimeout is what an API call may take in addition to the ringing: finding a node, DNS and joining the room.
+	setupTimeout = 30 * time.Second
+)
+
+// ringingTimeout returns a request's own timeout, which may be nil, or else the default.
+func ringingTimeout(own *durationpb.Duration, byDefault time.Duration) time.Duration {
+	if d := own.AsDuration(); d > 0 {
+		return min(d, maxRingingTimeout)
+	}
+	return byDefault
+}
+
+// ringingTimeoutOf returns how long the phone of an outbound call may ring.
+func ringingTimeoutOf(q *livekit.CreateSIPParticipantRequest) time.Duration {
+	if q.WaitUntilAnswered {
+		return ringingTimeout(q.RingingTimeout, answerTimeout)
+	}
+	return ringingTimeout(q.RingingTimeout, unattendedRingingTimeout)
+}
 
 var sipCall = api.Needs(func(g *auth.Grants) bool { return g.SIPCall }, "sip.call")
 
@@ -43,8 +70,8 @@ func sipTransfer(g *auth.Grants, request proto.Message) string {
 // register registers the livekit.SIP service and the node-to-node RPC methods.
 func (s *Service) register() {
 	methods := s.registry.Methods()
-	methods["SIP/CreateSIPParticipant"] = api.NewMethod(sipCall, s.forwardCall).Within(answerTimeout)
-	methods["SIP/TransferSIPParticipant"] = api.NewMethod(sipTransfer, s.forwardTransfer).Within(answerTimeout)
+	methods["SIP/CreateSIPParticipant"] = api.NewMethod(sipCall, s.forwardCall).Within(maxRingingTimeout + setupTimeout)
+	methods["SIP/TransferSIPParticipant"] = api.NewMethod(sipTransfer, s.forwardTransfer).Within(maxRingingTimeout + setupTimeout)
 	s.deps.API(methods)
 	callMethod.Serve(s.deps.Cluster, s.placeCall)
 	transferMethod.Serve(s.deps.Cluster, s.transferCall)
@@ -55,6 +82,12 @@ func (s *Service) forwardCall(ctx context.Context, q *livekit.CreateSIPParticipa
 	if q.RoomName == "" || len(q.RoomName) > state.MaxName {
 		return nil, status.Error(codes.InvalidArgument, "room_name is missing or too long")
 	}
+	timeout := setupTimeout
+	if q.WaitUntilAnswered {
+		timeout += ringingTimeoutOf(q)
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 	if scope := s.registry.Scope(ctx); scope != nil {
 		if _, err := s.outboundTrunk(ctx, scope, q); err != nil {
 			return nil, err
@@ -101,13 +134,15 @@ func (s *Service) callingNodes(room string) (nodes []string) {
 }
 
 func (s *Service) forwardTransfer(ctx context.Context, q *livekit.TransferSIPParticipantRequest) (*livekit.TransferSIPParticipantResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, ringingTimeout(q.RingingTimeout, answerTimeout)+setupTimeout)
+	defer cancel()
 	registry.MarkScoped(q, s.registry.Scope(ctx) != nil)
 	out := new(livekit.TransferSIPParticipantResponse)
 	if err := s.deps.Rooms.CallParticipant(ctx, q.RoomName, string(transferMethod), q, out); err != nil {
 		return nil, err
 	}
 	if out.TransferId == "" { // a release before v0.3.0 reports success with an empty message
-		return transferResult(true), nil
+		return (&transfer{id: sid.New("STR_")}).completed(sip.StatusOK, "OK"), nil
 	}
 	return out, nil
 }

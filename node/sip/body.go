@@ -41,7 +41,7 @@ func findSDP(contentType string, body []byte, depth int) []byte {
 	case depth == 0:
 		return body
 	}
-	parts := multipart.NewReader(bytes.NewReader(body), boundary(parameters))
+	parts := multipart.NewReader(bytes.NewReader(body), parameter(parameters, "boundary"))
 	for {
 		part, err := parts.NextPart()
 		if err == io.EOF { // a truncated body wraps io.EOF
@@ -66,10 +66,10 @@ func splitHeaderValue(value string) (kind, parameters string) {
 	return strings.ToLower(strings.TrimSpace(kind)), parameters
 }
 
-// boundary returns the boundary parameter. Unlike mime.ParseMediaType, it accepts special characters without quotes.
-func boundary(parameters string) string {
+// parameter returns the value of a header parameter. Unlike mime.ParseMediaType, it accepts special characters without quotes.
+func parameter(parameters, want string) string {
 	for p := range strings.SplitSeq(parameters, ";") {
-		if name, value, _ := strings.Cut(p, "="); strings.EqualFold(strings.TrimSpace(name), "boundary") {
+		if name, value, _ := strings.Cut(p, "="); strings.EqualFold(strings.TrimSpace(name), want) {
 			return strings.Trim(value, "\" \t")
 		}
 	}

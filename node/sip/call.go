@@ -68,11 +68,10 @@ type call struct {
 	asking            bool              // askMeeting is waiting for the meeting service
 	answers           chan prompts.Name // of askMeeting; capacity 1
 	dtmf              dtmfSender
-	out               *outgoing   // nil for inbound calls
-	transferStatus    chan int    // final SIP status of a transfer; capacity 1
+	out               *outgoing // nil for inbound calls
+	transfers         transfers
 	muted             atomic.Bool // persists when the caller changes rooms
 	held              atomic.Bool // a host has sent the caller to the waiting room
-	transferring      atomic.Bool // a transfer is in progress and the phone hears ringback
 
 	membership  *membership                                 // nil until the caller has joined a room
 	active      atomic.Pointer[membership]                  // same as membership once the call is answered; safe for any goroutine
@@ -96,7 +95,7 @@ func (s *Service) newCall(who caller, t *trunk, ua *endpoint, d *dialog) (*call,
 	}
 	c := &call{
 		service: s, caller: who, trunk: t, dialog: d, ua: ua, startedAt: time.Now(), log: s.deps.Log.With("call", who.id, "trunk", t.SipTrunkId),
-		joinResult: make(chan *membership, 1), transferStatus: make(chan int, 1), answers: make(chan prompts.Name, 1),
+		joinResult: make(chan *membership, 1), answers: make(chan prompts.Name, 1),
 		media: &rtpSession{conn: conn, local: netip.AddrPortFrom(s.address(who.address), uint16(port)), signalling: who.address, digits: make(chan byte, maxPendingDigits)},
 	}
 	c.prompter.clips = s.clips
@@ -198,6 +197,7 @@ func (c *call) serve() {
 	c.membership.setStatus("hangup")
 	c.hangUp()
 	c.log.Info("call ended", "why", why, "lasted", time.Since(c.startedAt).Round(time.Second))
+	c.awaitTransfer()
 }
 
 // start runs do in a background goroutine. If do panics, the call ends.
@@ -242,7 +242,7 @@ func (c *call) processFrame(now int64, frames int) {
 	if c.prompter.mix(&out) && c.hangUpAfterPrompt {
 		c.cancel(errOver)
 	}
-	if c.transferring.Load() {
+	if c.transfers.ringback.Load() {
 		out = dsp.Frame{}
 		ringback(frames, &out)
 	}

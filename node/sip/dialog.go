@@ -127,21 +127,19 @@ func (d *dialog) newRequest(p path, method sip.RequestMethod, cseq uint32) *sip.
 	return req
 }
 
-// request sends a request in the call's dialog, and returns the final response.
-func (c *call) request(method sip.RequestMethod, headers ...sip.Header) (*sip.Response, error) {
-	a, err := c.requestIn(context.Background(), c.dialog, method, nil, headers...)
-	return a.res, err
-}
-
-// requestIn sends a request in dialog d. sdp may be nil.
+// requestIn sends a request in dialog d, and returns its final response. sdp may be nil. A deadline of ctx replaces
+// requestTimeout.
 func (c *call) requestIn(ctx context.Context, d *dialog, method sip.RequestMethod, sdp []byte, headers ...sip.Header) (attempt, error) {
 	p := d.currentPath()
 	hops, timeout := c.hops(ctx, p), requestTimeout
 	if len(hops) > 1 {
 		timeout += failoverTimeout
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
+	if _, limited := ctx.Deadline(); !limited {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, timeout)
+		defer cancel()
+	}
 	req := d.newRequest(p, method, d.nextCSeq())
 	if method != sip.BYE { // RFC 3261 section 20, table 2
 		req.AppendHeader(sip.HeaderClone(&c.ua.ContactHDR))
@@ -180,11 +178,11 @@ func (c *call) hangUp() {
 	if !c.needsBYE.Swap(false) {
 		return
 	}
-	switch res, err := c.request(sip.BYE, c.fromAttributes()...); {
+	switch a, err := c.requestIn(context.Background(), c.dialog, sip.BYE, nil, c.fromAttributes()...); {
 	case err != nil:
 		c.log.Info("the remote party did not respond to BYE", "err", excerpt(err))
-	case !res.IsSuccess():
-		c.log.Info("the remote party rejected BYE", "status", res.StatusCode)
+	case !a.res.IsSuccess():
+		c.log.Info("the remote party rejected BYE", "status", a.res.StatusCode)
 	}
 }
 

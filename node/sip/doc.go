@@ -25,8 +25,13 @@
 //     call.
 //  3. dial.go sends the INVITE to the trunk's configured address, with the SDP offer from offer.go, and cancel.go
 //     withdraws it. status.go maps SIP failures to API errors.
-//  4. Once answered, the call behaves like an inbound call, without the PIN prompt. refer.go transfers the call to
-//     another party, and dtmfsend.go sends DTMF digits to the phone.
+//  4. Once answered, the call behaves like an inbound call, without the PIN prompt. dtmfsend.go sends DTMF digits
+//     to the phone.
+//
+// # Transfers
+//
+// The server API (transferapi.go), a drain and a region limit all start a transfer in refer.go, which sends REFER and
+// waits for the result. subscription.go holds what the trunk has reported in its NOTIFY requests.
 //
 // # Dialogs
 //

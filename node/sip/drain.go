@@ -8,8 +8,6 @@ import (
 	"net"
 	"time"
 
-	"github.com/emiago/sipgo/sip"
-
 	"maille/node/sip/siptext"
 	"maille/node/store"
 	"maille/proto/livekit"
@@ -80,40 +78,32 @@ func (s *Service) waitIdle(ctx context.Context, timeout time.Duration) bool {
 }
 
 // transferTo asks the trunk to call another node, which admits the caller to the room of a direct rule without a PIN. It
-// reports whether the trunk agreed. The target URI carries a single-use ticket for this purpose. The calling number
-// cannot identify the caller, because many callers share a number or withhold it.
-func (c *call) transferTo(where *livekit.SIPDispatchRuleInfo) bool {
+// returns when the transfer or the call has ended. The target URI carries a single-use ticket, because the calling number
+// cannot identify the caller: many callers share a number or withhold it.
+func (c *call) transferTo(where *livekit.SIPDispatchRuleInfo) {
 	s := c.service
 	others := s.otherHosts(where)
 	if len(others) == 0 || c.out != nil { // a trunk does not transfer an outbound call back to a node
-		return false
+		return
 	}
 	next := caller{trunk: c.caller.trunk, ticket: rand.Text()}
 	to := c.ua.ContactHDR.Address.Clone() // keeps this call's port and transport
 	to.User, to.Host = siptext.EscapeUser(c.caller.rawCalled), others[mathrand.IntN(len(others))]
 	to.UriParams.Add(ticketParameter, next.ticket)
+	var t *transfer
 	err := s.tickets.Put(next.ticketID(c.muted.Load()), where)
 	if err == nil {
-		var res *sip.Response
-		if res, err = c.request(sip.REFER, sip.NewHeader("Refer-To", "<"+to.String()+">")); err == nil && !res.IsSuccess() {
-			err = fmt.Errorf("the trunk rejected the transfer: %w", responseError(res))
-		}
+		t, err = c.startTransfer(&transfer{target: "<" + to.String() + ">", timeout: ticketTTL})
+	}
+	if err == nil {
+		err = t.awaitAcceptance()
 	}
 	if err != nil {
 		c.log.Warn("call not transferred to another node", "to", to.Host, "err", err)
-		return false
+		return
 	}
 	c.log.Info("call transferred", "to", to.Host)
-	return true
-}
-
-// awaitTransfer waits until the trunk reports the result of a transfer or hangs up, or until the ticket has expired.
-func (c *call) awaitTransfer() {
-	select {
-	case <-c.transferStatus:
-	case <-c.ctx.Done():
-	case <-time.After(ticketTTL):
-	}
+	<-t.done
 }
 
 // otherHosts returns the hosts of the other nodes that can take over a call in the room of a direct rule.

@@ -1,7 +1,6 @@
 package sip
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/emiago/sipgo/sip"
@@ -14,7 +13,9 @@ func (c *call) dispatch(handle func(*call, *sip.Request, sip.ServerTransaction),
 	switch {
 	case req.IsAck():
 		handle(c, req, tx)
-	case !c.dialog.receive(req):
+	// A NOTIFY belongs to a subscription and a BYE to the call, and their handlers run concurrently. Neither may displace
+	// the other.
+	case req.Method != sip.NOTIFY && !c.dialog.receive(req):
 		respond(req, tx, sip.StatusInternalServerError, "Request Out of Order")
 	case !refuseExtensions(req, tx):
 		handle(c, req, tx)
@@ -82,22 +83,6 @@ func (c *call) onInfo(req *sip.Request, tx sip.ServerTransaction) {
 
 func (c *call) onOptions(req *sip.Request, tx sip.ServerTransaction) {
 	respond(req, tx, sip.StatusOK, "OK", capabilities()...)
-}
-
-// onNotify handles a progress report for a call transfer (RFC 3515). The body is the status line of the new call.
-func (c *call) onNotify(req *sip.Request, tx sip.ServerTransaction) {
-	respond(req, tx, sip.StatusOK, "OK")
-	code := 0
-	if _, err := fmt.Sscanf(string(req.Body()), "SIP/2.0 %d", &code); err != nil || code < 200 {
-		return
-	}
-	select {
-	case c.transferStatus <- code:
-	default: // nothing is waiting for the transfer result any more
-	}
-	if code < 300 {
-		c.cancel(errTransferred)
-	}
 }
 
 // onUpdate handles an UPDATE or a re-INVITE. These put the call on hold, redirect its media or its signalling, or only

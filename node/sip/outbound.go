@@ -24,9 +24,6 @@ import (
 	"maille/relay/fault"
 )
 
-// maxRinging is both the default and the maximum ringing timeout, as on LiveKit's server.
-const maxRinging = 3 * time.Minute
-
 // outgoing holds the state that is specific to an outbound call.
 type outgoing struct {
 	request    *livekit.CreateSIPParticipantRequest
@@ -253,10 +250,7 @@ func (c *call) dial(answered chan<- error) {
 // ring dials the phone and returns once the call has been answered or has failed.
 func (c *call) ring() error {
 	q := c.out.request
-	timeout := maxRinging
-	if d := q.RingingTimeout.AsDuration(); d > 0 {
-		timeout = min(d, maxRinging)
-	}
+	timeout := ringingTimeoutOf(q)
 	ctx, cancel := context.WithTimeoutCause(c.ctx, timeout, status.Errorf(codes.Canceled, "the call was not answered within %v", timeout))
 	defer cancel()
 	invited := c.invite(ctx)

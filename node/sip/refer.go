@@ -2,127 +2,269 @@ package sip
 
 import (
 	"context"
-	"strings"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/emiago/sipgo/sip"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"maille/node/cluster"
 	"maille/node/room/sid"
-	"maille/node/sip/registry"
-	"maille/node/sip/siptext"
 	"maille/node/util/redact"
 	"maille/proto/livekit"
 )
 
 const (
-	// maxTarget limits the length of a transfer target URI, in bytes.
-	maxTarget = 512
-	// lateNotifyTimeout is how long a transfer waits for its result after the call has ended. Trunks send NOTIFY and BYE
-	// back to back, and the handlers of the two run concurrently.
-	lateNotifyTimeout = 200 * time.Millisecond
+	// lateNotifyTimeout is how long a transfer waits for its result after the trunk's BYE, before it asks whether the
+	// subscription still exists. Trunks send NOTIFY and BYE in either order, and a NOTIFY can be lost twice.
+	lateNotifyTimeout = 2 * time.Second
+	// transferCheckInterval is how often a transfer checks what the trunk has reported, and its timers.
+	transferCheckInterval = 100 * time.Millisecond
 )
 
-// transferCall handles transferMethod.
-func (s *Service) transferCall(ctx context.Context, scope cluster.Scope, q *livekit.TransferSIPParticipantRequest) (*livekit.TransferSIPParticipantResponse, error) {
-	if err := s.deps.Rooms.RequireLocal(scope, q.ParticipantIdentity); err != nil {
-		return nil, err
-	}
-	return s.transfer(ctx, q)
+// transfer is one attempt to hand a call over to another party (REFER, RFC 3515).
+type transfer struct {
+	target   string // value of Refer-To
+	headers  []sip.Header
+	timeout  time.Duration // for the target to answer
+	ringback bool
+	// outlivesCall makes the transfer wait for its result after the trunk has hung up. BYE does not end the subscription
+	// (RFC 5057 section 4.1).
+	outlivesCall bool
+
+	id       string
+	lastCSeq uint32        // of this node's last request before the REFER
+	reported subscription  // guarded by transfers.mu
+	accepted chan struct{} // closed when the trunk has accepted the REFER
+	done     chan struct{} // closed when result or err is set
+	result   *livekit.TransferSIPParticipantResponse
+	err      error // a gRPC status error
 }
 
-// transferResult returns the response for a transfer that completed, or whose call ended without a result. All other
-// outcomes are errors.
-func transferResult(completed bool) *livekit.TransferSIPParticipantResponse {
-	out := &livekit.TransferSIPParticipantResponse{
-		TransferId: sid.New("STR_"), Status: livekit.SIPTransferStatus_STS_TRANSFER_FAILED, Reason: livekit.SIPTransferReason_STR_CALL_ENDED,
-	}
-	if completed {
-		out.Status, out.Reason = livekit.SIPTransferStatus_STS_TRANSFER_SUCCESSFUL, livekit.SIPTransferReason_STR_COMPLETED
-	}
-	return out
+// transfers holds a call's transfers, of which one runs at a time.
+type transfers struct {
+	ringback atomic.Bool // the phone hears ringback instead of the room
+
+	mu            sync.Mutex // guards the fields below
+	first, latest *transfer
+	running       bool // latest is not done
 }
 
-// transfer asks the trunk to transfer a participant's call to another party (REFER, RFC 3515), and returns when that
-// party has answered. The participant then leaves the room. It returns gRPC status errors.
-func (s *Service) transfer(ctx context.Context, q *livekit.TransferSIPParticipantRequest) (*livekit.TransferSIPParticipantResponse, error) {
-	to := strings.TrimSuffix(strings.TrimPrefix(q.TransferTo, "<"), ">")
-	scheme, rest, _ := strings.Cut(to, ":")
-	if scheme != "sip" && scheme != "sips" && scheme != "tel" || rest == "" || len(to) > maxTarget || strings.ContainsAny(to, "<> \"") || siptext.HasControl(to) {
-		return nil, status.Errorf(codes.InvalidArgument, "transfer_to is %.64q: set it to tel:+33123456789, or sip:user@host", q.TransferTo)
+// startTransfer runs t in the background and returns it. If a transfer to the same target is running, it returns that
+// one, so that a request can be retried.
+func (c *call) startTransfer(t *transfer) (*transfer, error) {
+	all := &c.transfers
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	switch {
+	case all.running && all.latest.target == t.target:
+		return all.latest, nil
+	case all.running:
+		return nil, status.Error(codes.InvalidArgument, "the call is already being transferred to another target; retry when that transfer has ended")
+	case c.ctx.Err() != nil:
+		return nil, status.Error(codes.FailedPrecondition, "the call has ended")
 	}
-	if err := siptext.CheckHeaders(q.Headers); err != nil {
-		return nil, status.Errorf(codes.InvalidArgument, "headers: %v", err)
+	t.id, t.lastCSeq, t.err = sid.New("STR_"), c.dialog.cseq.Load(), errPanicked
+	t.accepted, t.done = make(chan struct{}), make(chan struct{})
+	if all.latest, all.running = t, true; all.first == nil {
+		all.first = t
 	}
-	c := s.findCall(q.RoomName, q.ParticipantIdentity)
-	if c == nil {
-		return nil, status.Errorf(codes.FailedPrecondition, "participant %q is not a phone participant, or the call has not been answered yet", q.ParticipantIdentity)
-	}
-	if registry.IsScoped(q) && !s.deps.Config.Current().Scopes.OfRoom(q.RoomName).AllowsTrunk(c.trunk.SipTrunkId, c.trunk.Name) {
-		return nil, status.Error(codes.PermissionDenied, "the call uses a trunk that is not in sip_trunks of the key's scope")
-	}
-	timeout := maxRinging
-	if d := q.RingingTimeout.AsDuration(); d > 0 {
-		timeout = min(d, maxRinging)
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	if q.PlayDialtone || q.Dialtone != livekit.SIPDialtone_SIP_DIALTONE_DISABLED { //nolint:staticcheck // deprecated, but backends still send it
-		c.transferring.Store(true)
-		defer c.transferring.Store(false)
-	}
-	var out *livekit.TransferSIPParticipantResponse
-	var err error
-	_ = c.unit.Do(func() { out, err = c.refer(ctx, "<"+to+">", headers(q.Headers)) })
-	if c.unit.Failed() {
-		err = errPanicked
-	}
-	c.log.Info("call transfer requested through the server API", "transfer", out.GetTransferId(), "reason", out.GetReason(), "err", err)
-	return out, err
+	all.ringback.Store(t.ringback)
+	c.start(func() {
+		defer close(t.done)
+		defer all.update(func() { all.running = false })
+		defer all.ringback.Store(false)
+		t.result, t.err = c.runTransfer(t)
+	})
+	return t, nil
 }
 
-// findCall returns the call of a participant, or nil.
-func (s *Service) findCall(room, identity string) *call {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, c := range s.calls {
-		if v := c.active.Load(); v != nil && v.room == room && v.identity == identity {
-			return c
+// awaitAcceptance returns nil once the trunk has agreed to the transfer, or else why it has not.
+func (t *transfer) awaitAcceptance() error {
+	select {
+	case <-t.accepted:
+	case <-t.done:
+	}
+	select {
+	case <-t.accepted:
+		return nil
+	default:
+		return t.err
+	}
+}
+
+// update calls change with the mutex held.
+func (all *transfers) update(change func()) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	change()
+}
+
+// receive passes a NOTIFY to its transfer. It returns false if the call has never had one.
+func (all *transfers) receive(n notification, now time.Time) bool {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	// Only a dialog's first REFER may be reported without an id (RFC 3515 section 2.4.6), but some trunks never send one.
+	switch first := all.first; {
+	case first == nil:
+		return false
+	case n.id == 0 && first.reported.notified && first.reported.id == 0 && first.reported.status == 0 && !first.reported.over(now),
+		n.id != 0 && n.id == first.reported.id:
+		first.reported.receive(n, now)
+	case n.id == 0 || n.id > all.latest.lastCSeq:
+		all.latest.reported.receive(n, now)
+	}
+	return true
+}
+
+// onNotify handles a progress report. The call ends once any of its transfers has succeeded, even one that has timed out.
+func (c *call) onNotify(req *sip.Request, tx sip.ServerTransaction) {
+	switch n, ok := parseNotification(req); {
+	case !ok:
+		respond(req, tx, statusBadEvent, "Bad Event")
+	case !c.transfers.receive(n, time.Now()):
+		respond(req, tx, sip.StatusCallTransactionDoesNotExists, "Subscription Does Not Exist")
+	default:
+		if respond(req, tx, sip.StatusOK, "OK"); n.status/100 == 2 {
+			c.cancel(errTransferred)
 		}
+	}
+}
+
+// awaitTransfer keeps the dialog of a call that has ended, without its participant, until its transfer has a result.
+func (c *call) awaitTransfer() {
+	var t *transfer
+	if c.transfers.update(func() { t = c.transfers.latest }); t != nil {
+		c.membership.leave()
+		<-t.done
+	}
+}
+
+// transferRun is the state of the goroutine that runs a transfer.
+type transferRun struct {
+	*transfer
+	call     *call
+	requests sync.WaitGroup
+	// response receives the result of the one request in progress, a REFER or a SUBSCRIBE. It is nil if there is none.
+	response chan requestResult
+	endedAt  time.Time // when the call ended; zero until then
+	outlives bool      // the trunk has confirmed the subscription after the call ended
+}
+
+type requestResult struct {
+	method sip.RequestMethod
+	res    *sip.Response
+	err    error
+}
+
+// runTransfer sends the REFER, and returns when the transfer has a result. NOTIFY can precede the response to the REFER
+// (RFC 6665 section 4.1.2.4), so it waits for both together.
+func (c *call) runTransfer(t *transfer) (*livekit.TransferSIPParticipantResponse, error) {
+	r := &transferRun{transfer: t, call: c}
+	defer r.requests.Wait()
+	ctx, cancel := context.WithTimeout(c.service.ctx, t.timeout)
+	defer cancel()
+	r.send(ctx, sip.REFER, slices.Concat([]sip.Header{sip.NewHeader("Refer-To", t.target)}, t.headers))
+	tick := time.NewTicker(transferCheckInterval)
+	defer tick.Stop()
+	for {
+		var failure error
+		select {
+		case result := <-r.response:
+			if r.response = nil; ctx.Err() == nil {
+				failure = r.handleResponse(result, time.Now())
+			}
+		case <-tick.C:
+		case <-ctx.Done():
+		}
+		ended, s := context.Cause(c.ctx), r.subscription() // in this order, because a success also ends the call
+		switch {
+		case s.status >= 300:
+			return nil, t.rejected(s.status, s.reason)
+		case s.status != 0:
+			return t.completed(s.status, s.reason), nil
+		case failure != nil:
+			return nil, failure
+		}
+		if err := r.advance(ctx, s, ended, time.Now()); err != nil {
+			return nil, err
+		}
+	}
+}
+
+func (r *transferRun) subscription() (s subscription) {
+	r.call.transfers.update(func() { s = r.reported })
+	return s
+}
+
+func (r *transferRun) send(ctx context.Context, method sip.RequestMethod, headers []sip.Header) {
+	response := make(chan requestResult, 1)
+	r.response = response
+	r.call.unit.Go(&r.requests, func() {
+		if method != sip.REFER { // a trunk may hold its response to REFER while it dials
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, requestTimeout)
+			defer cancel()
+		}
+		a, err := r.call.requestIn(ctx, r.call.dialog, method, nil, headers...)
+		response <- requestResult{method, a.res, err}
+	})
+}
+
+// advance returns the error of a transfer that can no longer get a final status, and otherwise keeps its subscription
+// alive. ended is why the call has ended, or nil.
+func (r *transferRun) advance(ctx context.Context, s subscription, ended error, now time.Time) error {
+	if ended != nil && r.endedAt.IsZero() {
+		r.endedAt = now
+	}
+	late := ended != nil && !r.outlives && now.Sub(r.endedAt) >= lateNotifyTimeout
+	switch {
+	case r.call.unit.Failed():
+		return errPanicked
+	case ended != nil && (!r.outlivesCall || ended != errHungUp || ctx.Err() != nil || s.over(now)), late && !s.notified:
+		return r.callEnded()
+	case s.over(now):
+		return r.failed(livekit.SIPTransferReason_STR_SUBSCRIPTION_TERMINATED, codes.Unknown, "the trunk stopped reporting on the transfer before it had a result", nil)
+	case ctx.Err() != nil:
+		return r.timedOut(fmt.Sprintf("the transfer target did not answer within %v", r.timeout))
+	case r.response == nil && (late || !s.refreshAt.IsZero() && !now.Before(s.refreshAt)):
+		r.call.transfers.update(func() { r.reported.refreshAt = time.Time{} })
+		r.send(ctx, sip.SUBSCRIBE, s.refreshHeaders(r.timeout+subscriptionLeadTime))
 	}
 	return nil
 }
 
-func (c *call) refer(ctx context.Context, to string, more []sip.Header) (*livekit.TransferSIPParticipantResponse, error) {
-	select {
-	case <-c.transferStatus: // discard the result of an earlier transfer
-	default:
-	}
-	all := append([]sip.Header{sip.NewHeader("Refer-To", to)}, more...)
-	res, err := c.request(sip.REFER, append(all, c.fromAttributes()...)...)
-	if err != nil {
-		return nil, status.Errorf(codes.Unavailable, "the trunk did not respond: %v", redact.ConnectionError(err))
-	}
-	if !res.IsSuccess() {
-		return nil, responseError(res)
-	}
-	ended := c.ctx.Done()
-	var late <-chan time.Time
-	for {
-		select {
-		case code := <-c.transferStatus:
-			if code >= 300 {
-				return nil, statusError(code, "the transfer failed")
-			}
-			return transferResult(true), nil
-		case <-ended:
-			ended, late = nil, time.After(lateNotifyTimeout)
-		case <-late:
-			return transferResult(false), nil
-		case <-ctx.Done():
-			return nil, status.Error(codes.DeadlineExceeded, "the transfer target did not answer in time")
+// handleResponse returns an error if the result of a request ends the transfer.
+func (r *transferRun) handleResponse(result requestResult, now time.Time) error {
+	res, succeeded := result.res, result.err == nil && result.res.IsSuccess()
+	if result.method == sip.SUBSCRIBE {
+		r.outlives = succeeded && !r.endedAt.IsZero()
+		if !succeeded && !r.endedAt.IsZero() {
+			return r.callEnded()
 		}
+		if succeeded { // otherwise the subscription lasts until it expires
+			granted, _ := secondsOf(res, "Expires")
+			r.call.transfers.update(func() { r.reported.extend(granted, now) })
+		}
+		return nil
 	}
+	switch {
+	case succeeded && slices.Contains(tokens(res, "Refer-Sub"), "false"): // RFC 4488
+		r.call.transfers.update(func() { r.reported.terminated = true })
+	case succeeded, result.err != nil && r.subscription().notified:
+	case r.call.ctx.Err() != nil:
+		return r.callEnded()
+	case errors.Is(result.err, errNoResponse): // RFC 3261 section 8.1.3.1
+		return r.timedOut("the trunk sent no response to the transfer request")
+	case result.err != nil:
+		return r.failed(livekit.SIPTransferReason_STR_UNSPECIFIED, codes.FailedPrecondition, fmt.Sprint("the trunk is unreachable: ", redact.ConnectionError(result.err)), nil)
+	default:
+		return r.rejected(res.StatusCode, reasonOf(res))
+	}
+	close(r.accepted)
+	return nil
 }

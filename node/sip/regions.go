@@ -43,9 +43,7 @@ func (c *call) leaveRegion(room string, rule *livekit.SIPDispatchRuleInfo) {
 	c.joining = true // no further attempts to join
 	c.prompter.say(prompts.Wait)
 	c.start(func() {
-		if c.transferTo(rejoinRule(rule, room)) {
-			c.awaitTransfer()
-		}
+		c.transferTo(rejoinRule(rule, room))
 		c.cancel(errRegion)
 	})
 }

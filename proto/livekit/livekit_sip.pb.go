@@ -289,7 +289,7 @@ func (SIPTransferStatus) EnumDescriptor() ([]byte, []int) {
 	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{4}
 }
 
-// Nodes report the reasons after STR_CALL_ENDED as API errors.
+// Each reason other than STR_COMPLETED is reported in an API error.
 type SIPTransferReason int32
 
 const (
@@ -351,6 +351,275 @@ func (SIPTransferReason) EnumDescriptor() ([]byte, []int) {
 	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{5}
 }
 
+// The numbers are those of SIP (RFC 3261 section 21, and its extensions). A trunk can also send others.
+type SIPStatusCode int32
+
+const (
+	SIPStatusCode_SIP_STATUS_UNKNOWN                          SIPStatusCode = 0
+	SIPStatusCode_SIP_STATUS_TRYING                           SIPStatusCode = 100
+	SIPStatusCode_SIP_STATUS_RINGING                          SIPStatusCode = 180
+	SIPStatusCode_SIP_STATUS_CALL_IS_FORWARDED                SIPStatusCode = 181
+	SIPStatusCode_SIP_STATUS_QUEUED                           SIPStatusCode = 182
+	SIPStatusCode_SIP_STATUS_SESSION_PROGRESS                 SIPStatusCode = 183
+	SIPStatusCode_SIP_STATUS_EARLY_DIALOG_TERMINATED          SIPStatusCode = 199
+	SIPStatusCode_SIP_STATUS_OK                               SIPStatusCode = 200
+	SIPStatusCode_SIP_STATUS_ACCEPTED                         SIPStatusCode = 202
+	SIPStatusCode_SIP_STATUS_NO_NOTIFICATION                  SIPStatusCode = 204
+	SIPStatusCode_SIP_STATUS_MULTIPLE_CHOICES                 SIPStatusCode = 300
+	SIPStatusCode_SIP_STATUS_MOVED_PERMANENTLY                SIPStatusCode = 301
+	SIPStatusCode_SIP_STATUS_MOVED_TEMPORARILY                SIPStatusCode = 302
+	SIPStatusCode_SIP_STATUS_USE_PROXY                        SIPStatusCode = 305
+	SIPStatusCode_SIP_STATUS_ALTERNATIVE_SERVICE              SIPStatusCode = 380
+	SIPStatusCode_SIP_STATUS_BAD_REQUEST                      SIPStatusCode = 400
+	SIPStatusCode_SIP_STATUS_UNAUTHORIZED                     SIPStatusCode = 401
+	SIPStatusCode_SIP_STATUS_PAYMENT_REQUIRED                 SIPStatusCode = 402
+	SIPStatusCode_SIP_STATUS_FORBIDDEN                        SIPStatusCode = 403
+	SIPStatusCode_SIP_STATUS_NOTFOUND                         SIPStatusCode = 404
+	SIPStatusCode_SIP_STATUS_METHOD_NOT_ALLOWED               SIPStatusCode = 405
+	SIPStatusCode_SIP_STATUS_NOT_ACCEPTABLE                   SIPStatusCode = 406
+	SIPStatusCode_SIP_STATUS_PROXY_AUTH_REQUIRED              SIPStatusCode = 407
+	SIPStatusCode_SIP_STATUS_REQUEST_TIMEOUT                  SIPStatusCode = 408
+	SIPStatusCode_SIP_STATUS_CONFLICT                         SIPStatusCode = 409
+	SIPStatusCode_SIP_STATUS_GONE                             SIPStatusCode = 410
+	SIPStatusCode_SIP_STATUS_LENGTH_REQUIRED                  SIPStatusCode = 411
+	SIPStatusCode_SIP_STATUS_CONDITIONAL_REQUEST_FAILED       SIPStatusCode = 412
+	SIPStatusCode_SIP_STATUS_REQUEST_ENTITY_TOO_LARGE         SIPStatusCode = 413
+	SIPStatusCode_SIP_STATUS_REQUEST_URI_TOO_LONG             SIPStatusCode = 414
+	SIPStatusCode_SIP_STATUS_UNSUPPORTED_MEDIA_TYPE           SIPStatusCode = 415
+	SIPStatusCode_SIP_STATUS_REQUESTED_RANGE_NOT_SATISFIABLE  SIPStatusCode = 416
+	SIPStatusCode_SIP_STATUS_UNKNOWN_RESOURCE_PRIORITY        SIPStatusCode = 417
+	SIPStatusCode_SIP_STATUS_BAD_EXTENSION                    SIPStatusCode = 420
+	SIPStatusCode_SIP_STATUS_EXTENSION_REQUIRED               SIPStatusCode = 421
+	SIPStatusCode_SIP_STATUS_SESSION_INTERVAL_TOO_SMALL       SIPStatusCode = 422
+	SIPStatusCode_SIP_STATUS_INTERVAL_TOO_BRIEF               SIPStatusCode = 423
+	SIPStatusCode_SIP_STATUS_BAD_LOCATION_INFORMATION         SIPStatusCode = 424
+	SIPStatusCode_SIP_STATUS_BAD_ALERT_MESSAGE                SIPStatusCode = 425
+	SIPStatusCode_SIP_STATUS_USE_IDENTITY_HEADER              SIPStatusCode = 428
+	SIPStatusCode_SIP_STATUS_PROVIDE_REFERRER_IDENTITY        SIPStatusCode = 429
+	SIPStatusCode_SIP_STATUS_FLOW_FAILED                      SIPStatusCode = 430
+	SIPStatusCode_SIP_STATUS_ANONYMITY_DISALLOWED             SIPStatusCode = 433
+	SIPStatusCode_SIP_STATUS_BAD_IDENTITY_INFO                SIPStatusCode = 436
+	SIPStatusCode_SIP_STATUS_UNSUPPORTED_CERTIFICATE          SIPStatusCode = 437
+	SIPStatusCode_SIP_STATUS_INVALID_IDENTITY_HEADER          SIPStatusCode = 438
+	SIPStatusCode_SIP_STATUS_FIRST_HOP_LACKS_OUTBOUND_SUPPORT SIPStatusCode = 439
+	SIPStatusCode_SIP_STATUS_MAX_BREADTH_EXCEEDED             SIPStatusCode = 440
+	SIPStatusCode_SIP_STATUS_BAD_INFO_PACKAGE                 SIPStatusCode = 469
+	SIPStatusCode_SIP_STATUS_CONSENT_NEEDED                   SIPStatusCode = 470
+	SIPStatusCode_SIP_STATUS_TEMPORARILY_UNAVAILABLE          SIPStatusCode = 480
+	SIPStatusCode_SIP_STATUS_CALL_TRANSACTION_DOES_NOT_EXISTS SIPStatusCode = 481
+	SIPStatusCode_SIP_STATUS_LOOP_DETECTED                    SIPStatusCode = 482
+	SIPStatusCode_SIP_STATUS_TOO_MANY_HOPS                    SIPStatusCode = 483
+	SIPStatusCode_SIP_STATUS_ADDRESS_INCOMPLETE               SIPStatusCode = 484
+	SIPStatusCode_SIP_STATUS_AMBIGUOUS                        SIPStatusCode = 485
+	SIPStatusCode_SIP_STATUS_BUSY_HERE                        SIPStatusCode = 486
+	SIPStatusCode_SIP_STATUS_REQUEST_TERMINATED               SIPStatusCode = 487
+	SIPStatusCode_SIP_STATUS_NOT_ACCEPTABLE_HERE              SIPStatusCode = 488
+	SIPStatusCode_SIP_STATUS_BAD_EVENT                        SIPStatusCode = 489
+	SIPStatusCode_SIP_STATUS_REQUEST_PENDING                  SIPStatusCode = 491
+	SIPStatusCode_SIP_STATUS_UNDECIPHERABLE                   SIPStatusCode = 493
+	SIPStatusCode_SIP_STATUS_SECURITY_AGREEMENT_REQUIRED      SIPStatusCode = 494
+	SIPStatusCode_SIP_STATUS_INTERNAL_SERVER_ERROR            SIPStatusCode = 500
+	SIPStatusCode_SIP_STATUS_NOT_IMPLEMENTED                  SIPStatusCode = 501
+	SIPStatusCode_SIP_STATUS_BAD_GATEWAY                      SIPStatusCode = 502
+	SIPStatusCode_SIP_STATUS_SERVICE_UNAVAILABLE              SIPStatusCode = 503
+	SIPStatusCode_SIP_STATUS_GATEWAY_TIMEOUT                  SIPStatusCode = 504
+	SIPStatusCode_SIP_STATUS_VERSION_NOT_SUPPORTED            SIPStatusCode = 505
+	SIPStatusCode_SIP_STATUS_MESSAGE_TOO_LARGE                SIPStatusCode = 513
+	SIPStatusCode_SIP_STATUS_GLOBAL_BUSY_EVERYWHERE           SIPStatusCode = 600
+	SIPStatusCode_SIP_STATUS_GLOBAL_DECLINE                   SIPStatusCode = 603
+	SIPStatusCode_SIP_STATUS_GLOBAL_DOES_NOT_EXIST_ANYWHERE   SIPStatusCode = 604
+	SIPStatusCode_SIP_STATUS_GLOBAL_NOT_ACCEPTABLE            SIPStatusCode = 606
+	SIPStatusCode_SIP_STATUS_GLOBAL_UNWANTED                  SIPStatusCode = 607
+	SIPStatusCode_SIP_STATUS_GLOBAL_REJECTED                  SIPStatusCode = 608
+)
+
+// Enum value maps for SIPStatusCode.
+var (
+	SIPStatusCode_name = map[int32]string{
+		0:   "SIP_STATUS_UNKNOWN",
+		100: "SIP_STATUS_TRYING",
+		180: "SIP_STATUS_RINGING",
+		181: "SIP_STATUS_CALL_IS_FORWARDED",
+		182: "SIP_STATUS_QUEUED",
+		183: "SIP_STATUS_SESSION_PROGRESS",
+		199: "SIP_STATUS_EARLY_DIALOG_TERMINATED",
+		200: "SIP_STATUS_OK",
+		202: "SIP_STATUS_ACCEPTED",
+		204: "SIP_STATUS_NO_NOTIFICATION",
+		300: "SIP_STATUS_MULTIPLE_CHOICES",
+		301: "SIP_STATUS_MOVED_PERMANENTLY",
+		302: "SIP_STATUS_MOVED_TEMPORARILY",
+		305: "SIP_STATUS_USE_PROXY",
+		380: "SIP_STATUS_ALTERNATIVE_SERVICE",
+		400: "SIP_STATUS_BAD_REQUEST",
+		401: "SIP_STATUS_UNAUTHORIZED",
+		402: "SIP_STATUS_PAYMENT_REQUIRED",
+		403: "SIP_STATUS_FORBIDDEN",
+		404: "SIP_STATUS_NOTFOUND",
+		405: "SIP_STATUS_METHOD_NOT_ALLOWED",
+		406: "SIP_STATUS_NOT_ACCEPTABLE",
+		407: "SIP_STATUS_PROXY_AUTH_REQUIRED",
+		408: "SIP_STATUS_REQUEST_TIMEOUT",
+		409: "SIP_STATUS_CONFLICT",
+		410: "SIP_STATUS_GONE",
+		411: "SIP_STATUS_LENGTH_REQUIRED",
+		412: "SIP_STATUS_CONDITIONAL_REQUEST_FAILED",
+		413: "SIP_STATUS_REQUEST_ENTITY_TOO_LARGE",
+		414: "SIP_STATUS_REQUEST_URI_TOO_LONG",
+		415: "SIP_STATUS_UNSUPPORTED_MEDIA_TYPE",
+		416: "SIP_STATUS_REQUESTED_RANGE_NOT_SATISFIABLE",
+		417: "SIP_STATUS_UNKNOWN_RESOURCE_PRIORITY",
+		420: "SIP_STATUS_BAD_EXTENSION",
+		421: "SIP_STATUS_EXTENSION_REQUIRED",
+		422: "SIP_STATUS_SESSION_INTERVAL_TOO_SMALL",
+		423: "SIP_STATUS_INTERVAL_TOO_BRIEF",
+		424: "SIP_STATUS_BAD_LOCATION_INFORMATION",
+		425: "SIP_STATUS_BAD_ALERT_MESSAGE",
+		428: "SIP_STATUS_USE_IDENTITY_HEADER",
+		429: "SIP_STATUS_PROVIDE_REFERRER_IDENTITY",
+		430: "SIP_STATUS_FLOW_FAILED",
+		433: "SIP_STATUS_ANONYMITY_DISALLOWED",
+		436: "SIP_STATUS_BAD_IDENTITY_INFO",
+		437: "SIP_STATUS_UNSUPPORTED_CERTIFICATE",
+		438: "SIP_STATUS_INVALID_IDENTITY_HEADER",
+		439: "SIP_STATUS_FIRST_HOP_LACKS_OUTBOUND_SUPPORT",
+		440: "SIP_STATUS_MAX_BREADTH_EXCEEDED",
+		469: "SIP_STATUS_BAD_INFO_PACKAGE",
+		470: "SIP_STATUS_CONSENT_NEEDED",
+		480: "SIP_STATUS_TEMPORARILY_UNAVAILABLE",
+		481: "SIP_STATUS_CALL_TRANSACTION_DOES_NOT_EXISTS",
+		482: "SIP_STATUS_LOOP_DETECTED",
+		483: "SIP_STATUS_TOO_MANY_HOPS",
+		484: "SIP_STATUS_ADDRESS_INCOMPLETE",
+		485: "SIP_STATUS_AMBIGUOUS",
+		486: "SIP_STATUS_BUSY_HERE",
+		487: "SIP_STATUS_REQUEST_TERMINATED",
+		488: "SIP_STATUS_NOT_ACCEPTABLE_HERE",
+		489: "SIP_STATUS_BAD_EVENT",
+		491: "SIP_STATUS_REQUEST_PENDING",
+		493: "SIP_STATUS_UNDECIPHERABLE",
+		494: "SIP_STATUS_SECURITY_AGREEMENT_REQUIRED",
+		500: "SIP_STATUS_INTERNAL_SERVER_ERROR",
+		501: "SIP_STATUS_NOT_IMPLEMENTED",
+		502: "SIP_STATUS_BAD_GATEWAY",
+		503: "SIP_STATUS_SERVICE_UNAVAILABLE",
+		504: "SIP_STATUS_GATEWAY_TIMEOUT",
+		505: "SIP_STATUS_VERSION_NOT_SUPPORTED",
+		513: "SIP_STATUS_MESSAGE_TOO_LARGE",
+		600: "SIP_STATUS_GLOBAL_BUSY_EVERYWHERE",
+		603: "SIP_STATUS_GLOBAL_DECLINE",
+		604: "SIP_STATUS_GLOBAL_DOES_NOT_EXIST_ANYWHERE",
+		606: "SIP_STATUS_GLOBAL_NOT_ACCEPTABLE",
+		607: "SIP_STATUS_GLOBAL_UNWANTED",
+		608: "SIP_STATUS_GLOBAL_REJECTED",
+	}
+	SIPStatusCode_value = map[string]int32{
+		"SIP_STATUS_UNKNOWN":                          0,
+		"SIP_STATUS_TRYING":                           100,
+		"SIP_STATUS_RINGING":                          180,
+		"SIP_STATUS_CALL_IS_FORWARDED":                181,
+		"SIP_STATUS_QUEUED":                           182,
+		"SIP_STATUS_SESSION_PROGRESS":                 183,
+		"SIP_STATUS_EARLY_DIALOG_TERMINATED":          199,
+		"SIP_STATUS_OK":                               200,
+		"SIP_STATUS_ACCEPTED":                         202,
+		"SIP_STATUS_NO_NOTIFICATION":                  204,
+		"SIP_STATUS_MULTIPLE_CHOICES":                 300,
+		"SIP_STATUS_MOVED_PERMANENTLY":                301,
+		"SIP_STATUS_MOVED_TEMPORARILY":                302,
+		"SIP_STATUS_USE_PROXY":                        305,
+		"SIP_STATUS_ALTERNATIVE_SERVICE":              380,
+		"SIP_STATUS_BAD_REQUEST":                      400,
+		"SIP_STATUS_UNAUTHORIZED":                     401,
+		"SIP_STATUS_PAYMENT_REQUIRED":                 402,
+		"SIP_STATUS_FORBIDDEN":                        403,
+		"SIP_STATUS_NOTFOUND":                         404,
+		"SIP_STATUS_METHOD_NOT_ALLOWED":               405,
+		"SIP_STATUS_NOT_ACCEPTABLE":                   406,
+		"SIP_STATUS_PROXY_AUTH_REQUIRED":              407,
+		"SIP_STATUS_REQUEST_TIMEOUT":                  408,
+		"SIP_STATUS_CONFLICT":                         409,
+		"SIP_STATUS_GONE":                             410,
+		"SIP_STATUS_LENGTH_REQUIRED":                  411,
+		"SIP_STATUS_CONDITIONAL_REQUEST_FAILED":       412,
+		"SIP_STATUS_REQUEST_ENTITY_TOO_LARGE":         413,
+		"SIP_STATUS_REQUEST_URI_TOO_LONG":             414,
+		"SIP_STATUS_UNSUPPORTED_MEDIA_TYPE":           415,
+		"SIP_STATUS_REQUESTED_RANGE_NOT_SATISFIABLE":  416,
+		"SIP_STATUS_UNKNOWN_RESOURCE_PRIORITY":        417,
+		"SIP_STATUS_BAD_EXTENSION":                    420,
+		"SIP_STATUS_EXTENSION_REQUIRED":               421,
+		"SIP_STATUS_SESSION_INTERVAL_TOO_SMALL":       422,
+		"SIP_STATUS_INTERVAL_TOO_BRIEF":               423,
+		"SIP_STATUS_BAD_LOCATION_INFORMATION":         424,
+		"SIP_STATUS_BAD_ALERT_MESSAGE":                425,
+		"SIP_STATUS_USE_IDENTITY_HEADER":              428,
+		"SIP_STATUS_PROVIDE_REFERRER_IDENTITY":        429,
+		"SIP_STATUS_FLOW_FAILED":                      430,
+		"SIP_STATUS_ANONYMITY_DISALLOWED":             433,
+		"SIP_STATUS_BAD_IDENTITY_INFO":                436,
+		"SIP_STATUS_UNSUPPORTED_CERTIFICATE":          437,
+		"SIP_STATUS_INVALID_IDENTITY_HEADER":          438,
+		"SIP_STATUS_FIRST_HOP_LACKS_OUTBOUND_SUPPORT": 439,
+		"SIP_STATUS_MAX_BREADTH_EXCEEDED":             440,
+		"SIP_STATUS_BAD_INFO_PACKAGE":                 469,
+		"SIP_STATUS_CONSENT_NEEDED":                   470,
+		"SIP_STATUS_TEMPORARILY_UNAVAILABLE":          480,
+		"SIP_STATUS_CALL_TRANSACTION_DOES_NOT_EXISTS": 481,
+		"SIP_STATUS_LOOP_DETECTED":                    482,
+		"SIP_STATUS_TOO_MANY_HOPS":                    483,
+		"SIP_STATUS_ADDRESS_INCOMPLETE":               484,
+		"SIP_STATUS_AMBIGUOUS":                        485,
+		"SIP_STATUS_BUSY_HERE":                        486,
+		"SIP_STATUS_REQUEST_TERMINATED":               487,
+		"SIP_STATUS_NOT_ACCEPTABLE_HERE":              488,
+		"SIP_STATUS_BAD_EVENT":                        489,
+		"SIP_STATUS_REQUEST_PENDING":                  491,
+		"SIP_STATUS_UNDECIPHERABLE":                   493,
+		"SIP_STATUS_SECURITY_AGREEMENT_REQUIRED":      494,
+		"SIP_STATUS_INTERNAL_SERVER_ERROR":            500,
+		"SIP_STATUS_NOT_IMPLEMENTED":                  501,
+		"SIP_STATUS_BAD_GATEWAY":                      502,
+		"SIP_STATUS_SERVICE_UNAVAILABLE":              503,
+		"SIP_STATUS_GATEWAY_TIMEOUT":                  504,
+		"SIP_STATUS_VERSION_NOT_SUPPORTED":            505,
+		"SIP_STATUS_MESSAGE_TOO_LARGE":                513,
+		"SIP_STATUS_GLOBAL_BUSY_EVERYWHERE":           600,
+		"SIP_STATUS_GLOBAL_DECLINE":                   603,
+		"SIP_STATUS_GLOBAL_DOES_NOT_EXIST_ANYWHERE":   604,
+		"SIP_STATUS_GLOBAL_NOT_ACCEPTABLE":            606,
+		"SIP_STATUS_GLOBAL_UNWANTED":                  607,
+		"SIP_STATUS_GLOBAL_REJECTED":                  608,
+	}
+)
+
+func (x SIPStatusCode) Enum() *SIPStatusCode {
+	p := new(SIPStatusCode)
+	*p = x
+	return p
+}
+
+func (x SIPStatusCode) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SIPStatusCode) Descriptor() protoreflect.EnumDescriptor {
+	return file_livekit_livekit_sip_proto_enumTypes[6].Descriptor()
+}
+
+func (SIPStatusCode) Type() protoreflect.EnumType {
+	return &file_livekit_livekit_sip_proto_enumTypes[6]
+}
+
+func (x SIPStatusCode) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use SIPStatusCode.Descriptor instead.
+func (SIPStatusCode) EnumDescriptor() ([]byte, []int) {
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{6}
+}
+
 type SIPTrunkInfo_TrunkKind int32
 
 const (
@@ -384,11 +653,11 @@ func (x SIPTrunkInfo_TrunkKind) String() string {
 }
 
 func (SIPTrunkInfo_TrunkKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_sip_proto_enumTypes[6].Descriptor()
+	return file_livekit_livekit_sip_proto_enumTypes[7].Descriptor()
 }
 
 func (SIPTrunkInfo_TrunkKind) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_sip_proto_enumTypes[6]
+	return &file_livekit_livekit_sip_proto_enumTypes[7]
 }
 
 func (x SIPTrunkInfo_TrunkKind) Number() protoreflect.EnumNumber {
@@ -3240,7 +3509,7 @@ type CreateSIPParticipantRequest struct {
 	SipCallTo           string                 `protobuf:"bytes,2,opt,name=sip_call_to,json=sipCallTo,proto3" json:"sip_call_to,omitempty"` // a phone number, or a SIP user at the trunk's address
 	RoomName            string                 `protobuf:"bytes,3,opt,name=room_name,json=roomName,proto3" json:"room_name,omitempty"`
 	ParticipantIdentity string                 `protobuf:"bytes,4,opt,name=participant_identity,json=participantIdentity,proto3" json:"participant_identity,omitempty"`
-	Dtmf                string                 `protobuf:"bytes,5,opt,name=dtmf,proto3" json:"dtmf,omitempty"` // DTMF digits to send once the call is answered; w pauses for 500 ms
+	Dtmf                string                 `protobuf:"bytes,5,opt,name=dtmf,proto3" json:"dtmf,omitempty"` // DTMF digits to send once the call is answered; w or W pauses for 500 ms
 	// Deprecated: Marked as deprecated in livekit/livekit_sip.proto.
 	PlayRingtone          bool                 `protobuf:"varint,6,opt,name=play_ringtone,json=playRingtone,proto3" json:"play_ringtone,omitempty"`
 	ParticipantName       string               `protobuf:"bytes,7,opt,name=participant_name,json=participantName,proto3" json:"participant_name,omitempty"`
@@ -3676,6 +3945,7 @@ type TransferSIPParticipantResponse struct {
 	TransferId    string                 `protobuf:"bytes,1,opt,name=transfer_id,json=transferId,proto3" json:"transfer_id,omitempty"`
 	Status        SIPTransferStatus      `protobuf:"varint,2,opt,name=status,proto3,enum=livekit.SIPTransferStatus" json:"status,omitempty"`
 	Reason        SIPTransferReason      `protobuf:"varint,3,opt,name=reason,proto3,enum=livekit.SIPTransferReason" json:"reason,omitempty"`
+	SipStatus     *SIPStatus             `protobuf:"bytes,4,opt,name=sip_status,json=sipStatus,proto3" json:"sip_status,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3729,6 +3999,127 @@ func (x *TransferSIPParticipantResponse) GetReason() SIPTransferReason {
 		return x.Reason
 	}
 	return SIPTransferReason_STR_UNSPECIFIED
+}
+
+func (x *TransferSIPParticipantResponse) GetSipStatus() *SIPStatus {
+	if x != nil {
+		return x.SipStatus
+	}
+	return nil
+}
+
+// A detail of the API error for a transfer that did not complete.
+type SIPTransferError struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TransferId    string                 `protobuf:"bytes,1,opt,name=transfer_id,json=transferId,proto3" json:"transfer_id,omitempty"`
+	Reason        SIPTransferReason      `protobuf:"varint,2,opt,name=reason,proto3,enum=livekit.SIPTransferReason" json:"reason,omitempty"`
+	SipStatus     *SIPStatus             `protobuf:"bytes,3,opt,name=sip_status,json=sipStatus,proto3" json:"sip_status,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SIPTransferError) Reset() {
+	*x = SIPTransferError{}
+	mi := &file_livekit_livekit_sip_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SIPTransferError) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SIPTransferError) ProtoMessage() {}
+
+func (x *SIPTransferError) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_livekit_sip_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SIPTransferError.ProtoReflect.Descriptor instead.
+func (*SIPTransferError) Descriptor() ([]byte, []int) {
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *SIPTransferError) GetTransferId() string {
+	if x != nil {
+		return x.TransferId
+	}
+	return ""
+}
+
+func (x *SIPTransferError) GetReason() SIPTransferReason {
+	if x != nil {
+		return x.Reason
+	}
+	return SIPTransferReason_STR_UNSPECIFIED
+}
+
+func (x *SIPTransferError) GetSipStatus() *SIPStatus {
+	if x != nil {
+		return x.SipStatus
+	}
+	return nil
+}
+
+// The status line of a SIP response. It is also a detail of the API error for a failed call.
+type SIPStatus struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Code          SIPStatusCode          `protobuf:"varint,1,opt,name=code,proto3,enum=livekit.SIPStatusCode" json:"code,omitempty"`
+	Status        string                 `protobuf:"bytes,2,opt,name=status,proto3" json:"status,omitempty"` // reason phrase
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SIPStatus) Reset() {
+	*x = SIPStatus{}
+	mi := &file_livekit_livekit_sip_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SIPStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SIPStatus) ProtoMessage() {}
+
+func (x *SIPStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_livekit_sip_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SIPStatus.ProtoReflect.Descriptor instead.
+func (*SIPStatus) Descriptor() ([]byte, []int) {
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *SIPStatus) GetCode() SIPStatusCode {
+	if x != nil {
+		return x.Code
+	}
+	return SIPStatusCode_SIP_STATUS_UNKNOWN
+}
+
+func (x *SIPStatus) GetStatus() string {
+	if x != nil {
+		return x.Status
+	}
+	return ""
 }
 
 var File_livekit_livekit_sip_proto protoreflect.FileDescriptor
@@ -4097,12 +4488,23 @@ const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"\bdialtone\x18\a \x01(\x0e2\x14.livekit.SIPDialtoneR\bdialtone\x1a:\n" +
 	"\fHeadersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xaf\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xdc\x01\n" +
 	"\x1eTransferSIPParticipantResponse\x12\x1f\n" +
 	"\vtransfer_id\x18\x01 \x01(\tR\n" +
 	"transferId\x122\n" +
 	"\x06status\x18\x02 \x01(\x0e2\x1a.livekit.SIPTransferStatusR\x06status\x122\n" +
-	"\x06reason\x18\x03 \x01(\x0e2\x1a.livekit.SIPTransferReasonR\x06reasonJ\x04\b\x04\x10\x05*o\n" +
+	"\x06reason\x18\x03 \x01(\x0e2\x1a.livekit.SIPTransferReasonR\x06reason\x121\n" +
+	"\n" +
+	"sip_status\x18\x04 \x01(\v2\x12.livekit.SIPStatusR\tsipStatus\"\x9a\x01\n" +
+	"\x10SIPTransferError\x12\x1f\n" +
+	"\vtransfer_id\x18\x01 \x01(\tR\n" +
+	"transferId\x122\n" +
+	"\x06reason\x18\x02 \x01(\x0e2\x1a.livekit.SIPTransferReasonR\x06reason\x121\n" +
+	"\n" +
+	"sip_status\x18\x03 \x01(\v2\x12.livekit.SIPStatusR\tsipStatus\"O\n" +
+	"\tSIPStatus\x12*\n" +
+	"\x04code\x18\x01 \x01(\x0e2\x16.livekit.SIPStatusCodeR\x04code\x12\x16\n" +
+	"\x06status\x18\x02 \x01(\tR\x06status*o\n" +
 	"\x12SIPMediaEncryption\x12\x1d\n" +
 	"\x19SIP_MEDIA_ENCRYPT_DISABLE\x10\x00\x12\x1b\n" +
 	"\x17SIP_MEDIA_ENCRYPT_ALLOW\x10\x01\x12\x1d\n" +
@@ -4135,7 +4537,84 @@ const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"\fSTR_REJECTED\x10\x03\x12\x17\n" +
 	"\x13STR_RINGING_TIMEOUT\x10\x04\x12\x1f\n" +
 	"\x1bSTR_SUBSCRIPTION_TERMINATED\x10\x05\x12\x10\n" +
-	"\fSTR_CANCELED\x10\x06B\x1eZ\x1cmaille/proto/livekit;livekitb\x06proto3"
+	"\fSTR_CANCELED\x10\x06*\xde\x14\n" +
+	"\rSIPStatusCode\x12\x16\n" +
+	"\x12SIP_STATUS_UNKNOWN\x10\x00\x12\x15\n" +
+	"\x11SIP_STATUS_TRYING\x10d\x12\x17\n" +
+	"\x12SIP_STATUS_RINGING\x10\xb4\x01\x12!\n" +
+	"\x1cSIP_STATUS_CALL_IS_FORWARDED\x10\xb5\x01\x12\x16\n" +
+	"\x11SIP_STATUS_QUEUED\x10\xb6\x01\x12 \n" +
+	"\x1bSIP_STATUS_SESSION_PROGRESS\x10\xb7\x01\x12'\n" +
+	"\"SIP_STATUS_EARLY_DIALOG_TERMINATED\x10\xc7\x01\x12\x12\n" +
+	"\rSIP_STATUS_OK\x10\xc8\x01\x12\x18\n" +
+	"\x13SIP_STATUS_ACCEPTED\x10\xca\x01\x12\x1f\n" +
+	"\x1aSIP_STATUS_NO_NOTIFICATION\x10\xcc\x01\x12 \n" +
+	"\x1bSIP_STATUS_MULTIPLE_CHOICES\x10\xac\x02\x12!\n" +
+	"\x1cSIP_STATUS_MOVED_PERMANENTLY\x10\xad\x02\x12!\n" +
+	"\x1cSIP_STATUS_MOVED_TEMPORARILY\x10\xae\x02\x12\x19\n" +
+	"\x14SIP_STATUS_USE_PROXY\x10\xb1\x02\x12#\n" +
+	"\x1eSIP_STATUS_ALTERNATIVE_SERVICE\x10\xfc\x02\x12\x1b\n" +
+	"\x16SIP_STATUS_BAD_REQUEST\x10\x90\x03\x12\x1c\n" +
+	"\x17SIP_STATUS_UNAUTHORIZED\x10\x91\x03\x12 \n" +
+	"\x1bSIP_STATUS_PAYMENT_REQUIRED\x10\x92\x03\x12\x19\n" +
+	"\x14SIP_STATUS_FORBIDDEN\x10\x93\x03\x12\x18\n" +
+	"\x13SIP_STATUS_NOTFOUND\x10\x94\x03\x12\"\n" +
+	"\x1dSIP_STATUS_METHOD_NOT_ALLOWED\x10\x95\x03\x12\x1e\n" +
+	"\x19SIP_STATUS_NOT_ACCEPTABLE\x10\x96\x03\x12#\n" +
+	"\x1eSIP_STATUS_PROXY_AUTH_REQUIRED\x10\x97\x03\x12\x1f\n" +
+	"\x1aSIP_STATUS_REQUEST_TIMEOUT\x10\x98\x03\x12\x18\n" +
+	"\x13SIP_STATUS_CONFLICT\x10\x99\x03\x12\x14\n" +
+	"\x0fSIP_STATUS_GONE\x10\x9a\x03\x12\x1f\n" +
+	"\x1aSIP_STATUS_LENGTH_REQUIRED\x10\x9b\x03\x12*\n" +
+	"%SIP_STATUS_CONDITIONAL_REQUEST_FAILED\x10\x9c\x03\x12(\n" +
+	"#SIP_STATUS_REQUEST_ENTITY_TOO_LARGE\x10\x9d\x03\x12$\n" +
+	"\x1fSIP_STATUS_REQUEST_URI_TOO_LONG\x10\x9e\x03\x12&\n" +
+	"!SIP_STATUS_UNSUPPORTED_MEDIA_TYPE\x10\x9f\x03\x12/\n" +
+	"*SIP_STATUS_REQUESTED_RANGE_NOT_SATISFIABLE\x10\xa0\x03\x12)\n" +
+	"$SIP_STATUS_UNKNOWN_RESOURCE_PRIORITY\x10\xa1\x03\x12\x1d\n" +
+	"\x18SIP_STATUS_BAD_EXTENSION\x10\xa4\x03\x12\"\n" +
+	"\x1dSIP_STATUS_EXTENSION_REQUIRED\x10\xa5\x03\x12*\n" +
+	"%SIP_STATUS_SESSION_INTERVAL_TOO_SMALL\x10\xa6\x03\x12\"\n" +
+	"\x1dSIP_STATUS_INTERVAL_TOO_BRIEF\x10\xa7\x03\x12(\n" +
+	"#SIP_STATUS_BAD_LOCATION_INFORMATION\x10\xa8\x03\x12!\n" +
+	"\x1cSIP_STATUS_BAD_ALERT_MESSAGE\x10\xa9\x03\x12#\n" +
+	"\x1eSIP_STATUS_USE_IDENTITY_HEADER\x10\xac\x03\x12)\n" +
+	"$SIP_STATUS_PROVIDE_REFERRER_IDENTITY\x10\xad\x03\x12\x1b\n" +
+	"\x16SIP_STATUS_FLOW_FAILED\x10\xae\x03\x12$\n" +
+	"\x1fSIP_STATUS_ANONYMITY_DISALLOWED\x10\xb1\x03\x12!\n" +
+	"\x1cSIP_STATUS_BAD_IDENTITY_INFO\x10\xb4\x03\x12'\n" +
+	"\"SIP_STATUS_UNSUPPORTED_CERTIFICATE\x10\xb5\x03\x12'\n" +
+	"\"SIP_STATUS_INVALID_IDENTITY_HEADER\x10\xb6\x03\x120\n" +
+	"+SIP_STATUS_FIRST_HOP_LACKS_OUTBOUND_SUPPORT\x10\xb7\x03\x12$\n" +
+	"\x1fSIP_STATUS_MAX_BREADTH_EXCEEDED\x10\xb8\x03\x12 \n" +
+	"\x1bSIP_STATUS_BAD_INFO_PACKAGE\x10\xd5\x03\x12\x1e\n" +
+	"\x19SIP_STATUS_CONSENT_NEEDED\x10\xd6\x03\x12'\n" +
+	"\"SIP_STATUS_TEMPORARILY_UNAVAILABLE\x10\xe0\x03\x120\n" +
+	"+SIP_STATUS_CALL_TRANSACTION_DOES_NOT_EXISTS\x10\xe1\x03\x12\x1d\n" +
+	"\x18SIP_STATUS_LOOP_DETECTED\x10\xe2\x03\x12\x1d\n" +
+	"\x18SIP_STATUS_TOO_MANY_HOPS\x10\xe3\x03\x12\"\n" +
+	"\x1dSIP_STATUS_ADDRESS_INCOMPLETE\x10\xe4\x03\x12\x19\n" +
+	"\x14SIP_STATUS_AMBIGUOUS\x10\xe5\x03\x12\x19\n" +
+	"\x14SIP_STATUS_BUSY_HERE\x10\xe6\x03\x12\"\n" +
+	"\x1dSIP_STATUS_REQUEST_TERMINATED\x10\xe7\x03\x12#\n" +
+	"\x1eSIP_STATUS_NOT_ACCEPTABLE_HERE\x10\xe8\x03\x12\x19\n" +
+	"\x14SIP_STATUS_BAD_EVENT\x10\xe9\x03\x12\x1f\n" +
+	"\x1aSIP_STATUS_REQUEST_PENDING\x10\xeb\x03\x12\x1e\n" +
+	"\x19SIP_STATUS_UNDECIPHERABLE\x10\xed\x03\x12+\n" +
+	"&SIP_STATUS_SECURITY_AGREEMENT_REQUIRED\x10\xee\x03\x12%\n" +
+	" SIP_STATUS_INTERNAL_SERVER_ERROR\x10\xf4\x03\x12\x1f\n" +
+	"\x1aSIP_STATUS_NOT_IMPLEMENTED\x10\xf5\x03\x12\x1b\n" +
+	"\x16SIP_STATUS_BAD_GATEWAY\x10\xf6\x03\x12#\n" +
+	"\x1eSIP_STATUS_SERVICE_UNAVAILABLE\x10\xf7\x03\x12\x1f\n" +
+	"\x1aSIP_STATUS_GATEWAY_TIMEOUT\x10\xf8\x03\x12%\n" +
+	" SIP_STATUS_VERSION_NOT_SUPPORTED\x10\xf9\x03\x12!\n" +
+	"\x1cSIP_STATUS_MESSAGE_TOO_LARGE\x10\x81\x04\x12&\n" +
+	"!SIP_STATUS_GLOBAL_BUSY_EVERYWHERE\x10\xd8\x04\x12\x1e\n" +
+	"\x19SIP_STATUS_GLOBAL_DECLINE\x10\xdb\x04\x12.\n" +
+	")SIP_STATUS_GLOBAL_DOES_NOT_EXIST_ANYWHERE\x10\xdc\x04\x12%\n" +
+	" SIP_STATUS_GLOBAL_NOT_ACCEPTABLE\x10\xde\x04\x12\x1f\n" +
+	"\x1aSIP_STATUS_GLOBAL_UNWANTED\x10\xdf\x04\x12\x1f\n" +
+	"\x1aSIP_STATUS_GLOBAL_REJECTED\x10\xe0\x04B\x1eZ\x1cmaille/proto/livekit;livekitb\x06proto3"
 
 var (
 	file_livekit_livekit_sip_proto_rawDescOnce sync.Once
@@ -4149,8 +4628,8 @@ func file_livekit_livekit_sip_proto_rawDescGZIP() []byte {
 	return file_livekit_livekit_sip_proto_rawDescData
 }
 
-var file_livekit_livekit_sip_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_livekit_livekit_sip_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_livekit_livekit_sip_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
+var file_livekit_livekit_sip_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_livekit_livekit_sip_proto_goTypes = []any{
 	(SIPMediaEncryption)(0),                // 0: livekit.SIPMediaEncryption
 	(SIPHeaderOptions)(0),                  // 1: livekit.SIPHeaderOptions
@@ -4158,165 +4637,172 @@ var file_livekit_livekit_sip_proto_goTypes = []any{
 	(SIPDialtone)(0),                       // 3: livekit.SIPDialtone
 	(SIPTransferStatus)(0),                 // 4: livekit.SIPTransferStatus
 	(SIPTransferReason)(0),                 // 5: livekit.SIPTransferReason
-	(SIPTrunkInfo_TrunkKind)(0),            // 6: livekit.SIPTrunkInfo.TrunkKind
-	(*Destination)(nil),                    // 7: livekit.Destination
-	(*SIPNamedDest)(nil),                   // 8: livekit.SIPNamedDest
-	(*SIPRequestDest)(nil),                 // 9: livekit.SIPRequestDest
-	(*SIPDispatchRule)(nil),                // 10: livekit.SIPDispatchRule
-	(*SIPDispatchRuleDirect)(nil),          // 11: livekit.SIPDispatchRuleDirect
-	(*SIPDispatchRuleIndividual)(nil),      // 12: livekit.SIPDispatchRuleIndividual
-	(*SIPDispatchRuleCallee)(nil),          // 13: livekit.SIPDispatchRuleCallee
-	(*SIPCodec)(nil),                       // 14: livekit.SIPCodec
-	(*SIPMediaConfig)(nil),                 // 15: livekit.SIPMediaConfig
-	(*SIPDispatchRuleInfo)(nil),            // 16: livekit.SIPDispatchRuleInfo
-	(*CreateSIPDispatchRuleRequest)(nil),   // 17: livekit.CreateSIPDispatchRuleRequest
-	(*Pagination)(nil),                     // 18: livekit.Pagination
-	(*ListSIPDispatchRuleRequest)(nil),     // 19: livekit.ListSIPDispatchRuleRequest
-	(*ListSIPDispatchRuleResponse)(nil),    // 20: livekit.ListSIPDispatchRuleResponse
-	(*DeleteSIPDispatchRuleRequest)(nil),   // 21: livekit.DeleteSIPDispatchRuleRequest
-	(*UpdateSIPDispatchRuleRequest)(nil),   // 22: livekit.UpdateSIPDispatchRuleRequest
-	(*SIPDispatchRuleUpdate)(nil),          // 23: livekit.SIPDispatchRuleUpdate
-	(*SIPInboundTrunkInfo)(nil),            // 24: livekit.SIPInboundTrunkInfo
-	(*CreateSIPInboundTrunkRequest)(nil),   // 25: livekit.CreateSIPInboundTrunkRequest
-	(*UpdateSIPInboundTrunkRequest)(nil),   // 26: livekit.UpdateSIPInboundTrunkRequest
-	(*SIPInboundTrunkUpdate)(nil),          // 27: livekit.SIPInboundTrunkUpdate
-	(*GetSIPInboundTrunkRequest)(nil),      // 28: livekit.GetSIPInboundTrunkRequest
-	(*GetSIPInboundTrunkResponse)(nil),     // 29: livekit.GetSIPInboundTrunkResponse
-	(*ListSIPInboundTrunkRequest)(nil),     // 30: livekit.ListSIPInboundTrunkRequest
-	(*ListSIPInboundTrunkResponse)(nil),    // 31: livekit.ListSIPInboundTrunkResponse
-	(*DeleteSIPTrunkRequest)(nil),          // 32: livekit.DeleteSIPTrunkRequest
-	(*SIPOutboundTrunkInfo)(nil),           // 33: livekit.SIPOutboundTrunkInfo
-	(*CreateSIPOutboundTrunkRequest)(nil),  // 34: livekit.CreateSIPOutboundTrunkRequest
-	(*UpdateSIPOutboundTrunkRequest)(nil),  // 35: livekit.UpdateSIPOutboundTrunkRequest
-	(*SIPOutboundTrunkUpdate)(nil),         // 36: livekit.SIPOutboundTrunkUpdate
-	(*GetSIPOutboundTrunkRequest)(nil),     // 37: livekit.GetSIPOutboundTrunkRequest
-	(*GetSIPOutboundTrunkResponse)(nil),    // 38: livekit.GetSIPOutboundTrunkResponse
-	(*ListSIPOutboundTrunkRequest)(nil),    // 39: livekit.ListSIPOutboundTrunkRequest
-	(*ListSIPOutboundTrunkResponse)(nil),   // 40: livekit.ListSIPOutboundTrunkResponse
-	(*SIPTrunkInfo)(nil),                   // 41: livekit.SIPTrunkInfo
-	(*ListSIPTrunkRequest)(nil),            // 42: livekit.ListSIPTrunkRequest
-	(*ListSIPTrunkResponse)(nil),           // 43: livekit.ListSIPTrunkResponse
-	(*SIPOutboundConfig)(nil),              // 44: livekit.SIPOutboundConfig
-	(*CreateSIPParticipantRequest)(nil),    // 45: livekit.CreateSIPParticipantRequest
-	(*SIPParticipantInfo)(nil),             // 46: livekit.SIPParticipantInfo
-	(*TransferSIPParticipantRequest)(nil),  // 47: livekit.TransferSIPParticipantRequest
-	(*TransferSIPParticipantResponse)(nil), // 48: livekit.TransferSIPParticipantResponse
-	nil,                                    // 49: livekit.SIPDispatchRuleInfo.AttributesEntry
-	nil,                                    // 50: livekit.CreateSIPDispatchRuleRequest.AttributesEntry
-	nil,                                    // 51: livekit.SIPDispatchRuleUpdate.AttributesEntry
-	nil,                                    // 52: livekit.SIPInboundTrunkInfo.HeadersEntry
-	nil,                                    // 53: livekit.SIPInboundTrunkInfo.HeadersToAttributesEntry
-	nil,                                    // 54: livekit.SIPInboundTrunkInfo.AttributesToHeadersEntry
-	nil,                                    // 55: livekit.SIPOutboundTrunkInfo.HeadersEntry
-	nil,                                    // 56: livekit.SIPOutboundTrunkInfo.HeadersToAttributesEntry
-	nil,                                    // 57: livekit.SIPOutboundTrunkInfo.AttributesToHeadersEntry
-	nil,                                    // 58: livekit.SIPOutboundConfig.HeadersToAttributesEntry
-	nil,                                    // 59: livekit.SIPOutboundConfig.AttributesToHeadersEntry
-	nil,                                    // 60: livekit.CreateSIPParticipantRequest.ParticipantAttributesEntry
-	nil,                                    // 61: livekit.CreateSIPParticipantRequest.HeadersEntry
-	nil,                                    // 62: livekit.TransferSIPParticipantRequest.HeadersEntry
-	(*durationpb.Duration)(nil),            // 63: google.protobuf.Duration
-	(*RoomConfiguration)(nil),              // 64: livekit.RoomConfiguration
-	(*timestamppb.Timestamp)(nil),          // 65: google.protobuf.Timestamp
-	(*ListUpdate)(nil),                     // 66: livekit.ListUpdate
+	(SIPStatusCode)(0),                     // 6: livekit.SIPStatusCode
+	(SIPTrunkInfo_TrunkKind)(0),            // 7: livekit.SIPTrunkInfo.TrunkKind
+	(*Destination)(nil),                    // 8: livekit.Destination
+	(*SIPNamedDest)(nil),                   // 9: livekit.SIPNamedDest
+	(*SIPRequestDest)(nil),                 // 10: livekit.SIPRequestDest
+	(*SIPDispatchRule)(nil),                // 11: livekit.SIPDispatchRule
+	(*SIPDispatchRuleDirect)(nil),          // 12: livekit.SIPDispatchRuleDirect
+	(*SIPDispatchRuleIndividual)(nil),      // 13: livekit.SIPDispatchRuleIndividual
+	(*SIPDispatchRuleCallee)(nil),          // 14: livekit.SIPDispatchRuleCallee
+	(*SIPCodec)(nil),                       // 15: livekit.SIPCodec
+	(*SIPMediaConfig)(nil),                 // 16: livekit.SIPMediaConfig
+	(*SIPDispatchRuleInfo)(nil),            // 17: livekit.SIPDispatchRuleInfo
+	(*CreateSIPDispatchRuleRequest)(nil),   // 18: livekit.CreateSIPDispatchRuleRequest
+	(*Pagination)(nil),                     // 19: livekit.Pagination
+	(*ListSIPDispatchRuleRequest)(nil),     // 20: livekit.ListSIPDispatchRuleRequest
+	(*ListSIPDispatchRuleResponse)(nil),    // 21: livekit.ListSIPDispatchRuleResponse
+	(*DeleteSIPDispatchRuleRequest)(nil),   // 22: livekit.DeleteSIPDispatchRuleRequest
+	(*UpdateSIPDispatchRuleRequest)(nil),   // 23: livekit.UpdateSIPDispatchRuleRequest
+	(*SIPDispatchRuleUpdate)(nil),          // 24: livekit.SIPDispatchRuleUpdate
+	(*SIPInboundTrunkInfo)(nil),            // 25: livekit.SIPInboundTrunkInfo
+	(*CreateSIPInboundTrunkRequest)(nil),   // 26: livekit.CreateSIPInboundTrunkRequest
+	(*UpdateSIPInboundTrunkRequest)(nil),   // 27: livekit.UpdateSIPInboundTrunkRequest
+	(*SIPInboundTrunkUpdate)(nil),          // 28: livekit.SIPInboundTrunkUpdate
+	(*GetSIPInboundTrunkRequest)(nil),      // 29: livekit.GetSIPInboundTrunkRequest
+	(*GetSIPInboundTrunkResponse)(nil),     // 30: livekit.GetSIPInboundTrunkResponse
+	(*ListSIPInboundTrunkRequest)(nil),     // 31: livekit.ListSIPInboundTrunkRequest
+	(*ListSIPInboundTrunkResponse)(nil),    // 32: livekit.ListSIPInboundTrunkResponse
+	(*DeleteSIPTrunkRequest)(nil),          // 33: livekit.DeleteSIPTrunkRequest
+	(*SIPOutboundTrunkInfo)(nil),           // 34: livekit.SIPOutboundTrunkInfo
+	(*CreateSIPOutboundTrunkRequest)(nil),  // 35: livekit.CreateSIPOutboundTrunkRequest
+	(*UpdateSIPOutboundTrunkRequest)(nil),  // 36: livekit.UpdateSIPOutboundTrunkRequest
+	(*SIPOutboundTrunkUpdate)(nil),         // 37: livekit.SIPOutboundTrunkUpdate
+	(*GetSIPOutboundTrunkRequest)(nil),     // 38: livekit.GetSIPOutboundTrunkRequest
+	(*GetSIPOutboundTrunkResponse)(nil),    // 39: livekit.GetSIPOutboundTrunkResponse
+	(*ListSIPOutboundTrunkRequest)(nil),    // 40: livekit.ListSIPOutboundTrunkRequest
+	(*ListSIPOutboundTrunkResponse)(nil),   // 41: livekit.ListSIPOutboundTrunkResponse
+	(*SIPTrunkInfo)(nil),                   // 42: livekit.SIPTrunkInfo
+	(*ListSIPTrunkRequest)(nil),            // 43: livekit.ListSIPTrunkRequest
+	(*ListSIPTrunkResponse)(nil),           // 44: livekit.ListSIPTrunkResponse
+	(*SIPOutboundConfig)(nil),              // 45: livekit.SIPOutboundConfig
+	(*CreateSIPParticipantRequest)(nil),    // 46: livekit.CreateSIPParticipantRequest
+	(*SIPParticipantInfo)(nil),             // 47: livekit.SIPParticipantInfo
+	(*TransferSIPParticipantRequest)(nil),  // 48: livekit.TransferSIPParticipantRequest
+	(*TransferSIPParticipantResponse)(nil), // 49: livekit.TransferSIPParticipantResponse
+	(*SIPTransferError)(nil),               // 50: livekit.SIPTransferError
+	(*SIPStatus)(nil),                      // 51: livekit.SIPStatus
+	nil,                                    // 52: livekit.SIPDispatchRuleInfo.AttributesEntry
+	nil,                                    // 53: livekit.CreateSIPDispatchRuleRequest.AttributesEntry
+	nil,                                    // 54: livekit.SIPDispatchRuleUpdate.AttributesEntry
+	nil,                                    // 55: livekit.SIPInboundTrunkInfo.HeadersEntry
+	nil,                                    // 56: livekit.SIPInboundTrunkInfo.HeadersToAttributesEntry
+	nil,                                    // 57: livekit.SIPInboundTrunkInfo.AttributesToHeadersEntry
+	nil,                                    // 58: livekit.SIPOutboundTrunkInfo.HeadersEntry
+	nil,                                    // 59: livekit.SIPOutboundTrunkInfo.HeadersToAttributesEntry
+	nil,                                    // 60: livekit.SIPOutboundTrunkInfo.AttributesToHeadersEntry
+	nil,                                    // 61: livekit.SIPOutboundConfig.HeadersToAttributesEntry
+	nil,                                    // 62: livekit.SIPOutboundConfig.AttributesToHeadersEntry
+	nil,                                    // 63: livekit.CreateSIPParticipantRequest.ParticipantAttributesEntry
+	nil,                                    // 64: livekit.CreateSIPParticipantRequest.HeadersEntry
+	nil,                                    // 65: livekit.TransferSIPParticipantRequest.HeadersEntry
+	(*durationpb.Duration)(nil),            // 66: google.protobuf.Duration
+	(*RoomConfiguration)(nil),              // 67: livekit.RoomConfiguration
+	(*timestamppb.Timestamp)(nil),          // 68: google.protobuf.Timestamp
+	(*ListUpdate)(nil),                     // 69: livekit.ListUpdate
 }
 var file_livekit_livekit_sip_proto_depIdxs = []int32{
-	11, // 0: livekit.SIPDispatchRule.dispatch_rule_direct:type_name -> livekit.SIPDispatchRuleDirect
-	12, // 1: livekit.SIPDispatchRule.dispatch_rule_individual:type_name -> livekit.SIPDispatchRuleIndividual
-	13, // 2: livekit.SIPDispatchRule.dispatch_rule_callee:type_name -> livekit.SIPDispatchRuleCallee
-	14, // 3: livekit.SIPMediaConfig.codecs:type_name -> livekit.SIPCodec
+	12, // 0: livekit.SIPDispatchRule.dispatch_rule_direct:type_name -> livekit.SIPDispatchRuleDirect
+	13, // 1: livekit.SIPDispatchRule.dispatch_rule_individual:type_name -> livekit.SIPDispatchRuleIndividual
+	14, // 2: livekit.SIPDispatchRule.dispatch_rule_callee:type_name -> livekit.SIPDispatchRuleCallee
+	15, // 3: livekit.SIPMediaConfig.codecs:type_name -> livekit.SIPCodec
 	0,  // 4: livekit.SIPMediaConfig.encryption:type_name -> livekit.SIPMediaEncryption
-	63, // 5: livekit.SIPMediaConfig.media_timeout:type_name -> google.protobuf.Duration
-	10, // 6: livekit.SIPDispatchRuleInfo.rule:type_name -> livekit.SIPDispatchRule
-	49, // 7: livekit.SIPDispatchRuleInfo.attributes:type_name -> livekit.SIPDispatchRuleInfo.AttributesEntry
-	64, // 8: livekit.SIPDispatchRuleInfo.room_config:type_name -> livekit.RoomConfiguration
+	66, // 5: livekit.SIPMediaConfig.media_timeout:type_name -> google.protobuf.Duration
+	11, // 6: livekit.SIPDispatchRuleInfo.rule:type_name -> livekit.SIPDispatchRule
+	52, // 7: livekit.SIPDispatchRuleInfo.attributes:type_name -> livekit.SIPDispatchRuleInfo.AttributesEntry
+	67, // 8: livekit.SIPDispatchRuleInfo.room_config:type_name -> livekit.RoomConfiguration
 	0,  // 9: livekit.SIPDispatchRuleInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
-	65, // 10: livekit.SIPDispatchRuleInfo.created_at:type_name -> google.protobuf.Timestamp
-	65, // 11: livekit.SIPDispatchRuleInfo.updated_at:type_name -> google.protobuf.Timestamp
-	15, // 12: livekit.SIPDispatchRuleInfo.media:type_name -> livekit.SIPMediaConfig
-	10, // 13: livekit.CreateSIPDispatchRuleRequest.rule:type_name -> livekit.SIPDispatchRule
-	50, // 14: livekit.CreateSIPDispatchRuleRequest.attributes:type_name -> livekit.CreateSIPDispatchRuleRequest.AttributesEntry
-	64, // 15: livekit.CreateSIPDispatchRuleRequest.room_config:type_name -> livekit.RoomConfiguration
-	16, // 16: livekit.CreateSIPDispatchRuleRequest.dispatch_rule:type_name -> livekit.SIPDispatchRuleInfo
-	18, // 17: livekit.ListSIPDispatchRuleRequest.page:type_name -> livekit.Pagination
-	16, // 18: livekit.ListSIPDispatchRuleResponse.items:type_name -> livekit.SIPDispatchRuleInfo
-	16, // 19: livekit.UpdateSIPDispatchRuleRequest.replace:type_name -> livekit.SIPDispatchRuleInfo
-	23, // 20: livekit.UpdateSIPDispatchRuleRequest.update:type_name -> livekit.SIPDispatchRuleUpdate
-	66, // 21: livekit.SIPDispatchRuleUpdate.trunk_ids:type_name -> livekit.ListUpdate
-	10, // 22: livekit.SIPDispatchRuleUpdate.rule:type_name -> livekit.SIPDispatchRule
-	51, // 23: livekit.SIPDispatchRuleUpdate.attributes:type_name -> livekit.SIPDispatchRuleUpdate.AttributesEntry
+	68, // 10: livekit.SIPDispatchRuleInfo.created_at:type_name -> google.protobuf.Timestamp
+	68, // 11: livekit.SIPDispatchRuleInfo.updated_at:type_name -> google.protobuf.Timestamp
+	16, // 12: livekit.SIPDispatchRuleInfo.media:type_name -> livekit.SIPMediaConfig
+	11, // 13: livekit.CreateSIPDispatchRuleRequest.rule:type_name -> livekit.SIPDispatchRule
+	53, // 14: livekit.CreateSIPDispatchRuleRequest.attributes:type_name -> livekit.CreateSIPDispatchRuleRequest.AttributesEntry
+	67, // 15: livekit.CreateSIPDispatchRuleRequest.room_config:type_name -> livekit.RoomConfiguration
+	17, // 16: livekit.CreateSIPDispatchRuleRequest.dispatch_rule:type_name -> livekit.SIPDispatchRuleInfo
+	19, // 17: livekit.ListSIPDispatchRuleRequest.page:type_name -> livekit.Pagination
+	17, // 18: livekit.ListSIPDispatchRuleResponse.items:type_name -> livekit.SIPDispatchRuleInfo
+	17, // 19: livekit.UpdateSIPDispatchRuleRequest.replace:type_name -> livekit.SIPDispatchRuleInfo
+	24, // 20: livekit.UpdateSIPDispatchRuleRequest.update:type_name -> livekit.SIPDispatchRuleUpdate
+	69, // 21: livekit.SIPDispatchRuleUpdate.trunk_ids:type_name -> livekit.ListUpdate
+	11, // 22: livekit.SIPDispatchRuleUpdate.rule:type_name -> livekit.SIPDispatchRule
+	54, // 23: livekit.SIPDispatchRuleUpdate.attributes:type_name -> livekit.SIPDispatchRuleUpdate.AttributesEntry
 	0,  // 24: livekit.SIPDispatchRuleUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
-	15, // 25: livekit.SIPDispatchRuleUpdate.media:type_name -> livekit.SIPMediaConfig
-	52, // 26: livekit.SIPInboundTrunkInfo.headers:type_name -> livekit.SIPInboundTrunkInfo.HeadersEntry
-	53, // 27: livekit.SIPInboundTrunkInfo.headers_to_attributes:type_name -> livekit.SIPInboundTrunkInfo.HeadersToAttributesEntry
-	63, // 28: livekit.SIPInboundTrunkInfo.ringing_timeout:type_name -> google.protobuf.Duration
-	63, // 29: livekit.SIPInboundTrunkInfo.max_call_duration:type_name -> google.protobuf.Duration
-	54, // 30: livekit.SIPInboundTrunkInfo.attributes_to_headers:type_name -> livekit.SIPInboundTrunkInfo.AttributesToHeadersEntry
+	16, // 25: livekit.SIPDispatchRuleUpdate.media:type_name -> livekit.SIPMediaConfig
+	55, // 26: livekit.SIPInboundTrunkInfo.headers:type_name -> livekit.SIPInboundTrunkInfo.HeadersEntry
+	56, // 27: livekit.SIPInboundTrunkInfo.headers_to_attributes:type_name -> livekit.SIPInboundTrunkInfo.HeadersToAttributesEntry
+	66, // 28: livekit.SIPInboundTrunkInfo.ringing_timeout:type_name -> google.protobuf.Duration
+	66, // 29: livekit.SIPInboundTrunkInfo.max_call_duration:type_name -> google.protobuf.Duration
+	57, // 30: livekit.SIPInboundTrunkInfo.attributes_to_headers:type_name -> livekit.SIPInboundTrunkInfo.AttributesToHeadersEntry
 	1,  // 31: livekit.SIPInboundTrunkInfo.include_headers:type_name -> livekit.SIPHeaderOptions
 	0,  // 32: livekit.SIPInboundTrunkInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
-	65, // 33: livekit.SIPInboundTrunkInfo.created_at:type_name -> google.protobuf.Timestamp
-	65, // 34: livekit.SIPInboundTrunkInfo.updated_at:type_name -> google.protobuf.Timestamp
-	15, // 35: livekit.SIPInboundTrunkInfo.media:type_name -> livekit.SIPMediaConfig
-	24, // 36: livekit.CreateSIPInboundTrunkRequest.trunk:type_name -> livekit.SIPInboundTrunkInfo
-	24, // 37: livekit.UpdateSIPInboundTrunkRequest.replace:type_name -> livekit.SIPInboundTrunkInfo
-	27, // 38: livekit.UpdateSIPInboundTrunkRequest.update:type_name -> livekit.SIPInboundTrunkUpdate
-	66, // 39: livekit.SIPInboundTrunkUpdate.numbers:type_name -> livekit.ListUpdate
-	66, // 40: livekit.SIPInboundTrunkUpdate.allowed_addresses:type_name -> livekit.ListUpdate
-	66, // 41: livekit.SIPInboundTrunkUpdate.allowed_numbers:type_name -> livekit.ListUpdate
+	68, // 33: livekit.SIPInboundTrunkInfo.created_at:type_name -> google.protobuf.Timestamp
+	68, // 34: livekit.SIPInboundTrunkInfo.updated_at:type_name -> google.protobuf.Timestamp
+	16, // 35: livekit.SIPInboundTrunkInfo.media:type_name -> livekit.SIPMediaConfig
+	25, // 36: livekit.CreateSIPInboundTrunkRequest.trunk:type_name -> livekit.SIPInboundTrunkInfo
+	25, // 37: livekit.UpdateSIPInboundTrunkRequest.replace:type_name -> livekit.SIPInboundTrunkInfo
+	28, // 38: livekit.UpdateSIPInboundTrunkRequest.update:type_name -> livekit.SIPInboundTrunkUpdate
+	69, // 39: livekit.SIPInboundTrunkUpdate.numbers:type_name -> livekit.ListUpdate
+	69, // 40: livekit.SIPInboundTrunkUpdate.allowed_addresses:type_name -> livekit.ListUpdate
+	69, // 41: livekit.SIPInboundTrunkUpdate.allowed_numbers:type_name -> livekit.ListUpdate
 	0,  // 42: livekit.SIPInboundTrunkUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
-	15, // 43: livekit.SIPInboundTrunkUpdate.media:type_name -> livekit.SIPMediaConfig
-	24, // 44: livekit.GetSIPInboundTrunkResponse.trunk:type_name -> livekit.SIPInboundTrunkInfo
-	18, // 45: livekit.ListSIPInboundTrunkRequest.page:type_name -> livekit.Pagination
-	24, // 46: livekit.ListSIPInboundTrunkResponse.items:type_name -> livekit.SIPInboundTrunkInfo
+	16, // 43: livekit.SIPInboundTrunkUpdate.media:type_name -> livekit.SIPMediaConfig
+	25, // 44: livekit.GetSIPInboundTrunkResponse.trunk:type_name -> livekit.SIPInboundTrunkInfo
+	19, // 45: livekit.ListSIPInboundTrunkRequest.page:type_name -> livekit.Pagination
+	25, // 46: livekit.ListSIPInboundTrunkResponse.items:type_name -> livekit.SIPInboundTrunkInfo
 	2,  // 47: livekit.SIPOutboundTrunkInfo.transport:type_name -> livekit.SIPTransport
-	55, // 48: livekit.SIPOutboundTrunkInfo.headers:type_name -> livekit.SIPOutboundTrunkInfo.HeadersEntry
-	56, // 49: livekit.SIPOutboundTrunkInfo.headers_to_attributes:type_name -> livekit.SIPOutboundTrunkInfo.HeadersToAttributesEntry
-	57, // 50: livekit.SIPOutboundTrunkInfo.attributes_to_headers:type_name -> livekit.SIPOutboundTrunkInfo.AttributesToHeadersEntry
+	58, // 48: livekit.SIPOutboundTrunkInfo.headers:type_name -> livekit.SIPOutboundTrunkInfo.HeadersEntry
+	59, // 49: livekit.SIPOutboundTrunkInfo.headers_to_attributes:type_name -> livekit.SIPOutboundTrunkInfo.HeadersToAttributesEntry
+	60, // 50: livekit.SIPOutboundTrunkInfo.attributes_to_headers:type_name -> livekit.SIPOutboundTrunkInfo.AttributesToHeadersEntry
 	1,  // 51: livekit.SIPOutboundTrunkInfo.include_headers:type_name -> livekit.SIPHeaderOptions
 	0,  // 52: livekit.SIPOutboundTrunkInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
-	65, // 53: livekit.SIPOutboundTrunkInfo.created_at:type_name -> google.protobuf.Timestamp
-	65, // 54: livekit.SIPOutboundTrunkInfo.updated_at:type_name -> google.protobuf.Timestamp
-	15, // 55: livekit.SIPOutboundTrunkInfo.media:type_name -> livekit.SIPMediaConfig
-	33, // 56: livekit.CreateSIPOutboundTrunkRequest.trunk:type_name -> livekit.SIPOutboundTrunkInfo
-	33, // 57: livekit.UpdateSIPOutboundTrunkRequest.replace:type_name -> livekit.SIPOutboundTrunkInfo
-	36, // 58: livekit.UpdateSIPOutboundTrunkRequest.update:type_name -> livekit.SIPOutboundTrunkUpdate
+	68, // 53: livekit.SIPOutboundTrunkInfo.created_at:type_name -> google.protobuf.Timestamp
+	68, // 54: livekit.SIPOutboundTrunkInfo.updated_at:type_name -> google.protobuf.Timestamp
+	16, // 55: livekit.SIPOutboundTrunkInfo.media:type_name -> livekit.SIPMediaConfig
+	34, // 56: livekit.CreateSIPOutboundTrunkRequest.trunk:type_name -> livekit.SIPOutboundTrunkInfo
+	34, // 57: livekit.UpdateSIPOutboundTrunkRequest.replace:type_name -> livekit.SIPOutboundTrunkInfo
+	37, // 58: livekit.UpdateSIPOutboundTrunkRequest.update:type_name -> livekit.SIPOutboundTrunkUpdate
 	2,  // 59: livekit.SIPOutboundTrunkUpdate.transport:type_name -> livekit.SIPTransport
-	66, // 60: livekit.SIPOutboundTrunkUpdate.numbers:type_name -> livekit.ListUpdate
+	69, // 60: livekit.SIPOutboundTrunkUpdate.numbers:type_name -> livekit.ListUpdate
 	0,  // 61: livekit.SIPOutboundTrunkUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
-	15, // 62: livekit.SIPOutboundTrunkUpdate.media:type_name -> livekit.SIPMediaConfig
-	33, // 63: livekit.GetSIPOutboundTrunkResponse.trunk:type_name -> livekit.SIPOutboundTrunkInfo
-	18, // 64: livekit.ListSIPOutboundTrunkRequest.page:type_name -> livekit.Pagination
-	33, // 65: livekit.ListSIPOutboundTrunkResponse.items:type_name -> livekit.SIPOutboundTrunkInfo
+	16, // 62: livekit.SIPOutboundTrunkUpdate.media:type_name -> livekit.SIPMediaConfig
+	34, // 63: livekit.GetSIPOutboundTrunkResponse.trunk:type_name -> livekit.SIPOutboundTrunkInfo
+	19, // 64: livekit.ListSIPOutboundTrunkRequest.page:type_name -> livekit.Pagination
+	34, // 65: livekit.ListSIPOutboundTrunkResponse.items:type_name -> livekit.SIPOutboundTrunkInfo
 	2,  // 66: livekit.SIPTrunkInfo.transport:type_name -> livekit.SIPTransport
-	6,  // 67: livekit.SIPTrunkInfo.kind:type_name -> livekit.SIPTrunkInfo.TrunkKind
-	18, // 68: livekit.ListSIPTrunkRequest.page:type_name -> livekit.Pagination
-	41, // 69: livekit.ListSIPTrunkResponse.items:type_name -> livekit.SIPTrunkInfo
+	7,  // 67: livekit.SIPTrunkInfo.kind:type_name -> livekit.SIPTrunkInfo.TrunkKind
+	19, // 68: livekit.ListSIPTrunkRequest.page:type_name -> livekit.Pagination
+	42, // 69: livekit.ListSIPTrunkResponse.items:type_name -> livekit.SIPTrunkInfo
 	2,  // 70: livekit.SIPOutboundConfig.transport:type_name -> livekit.SIPTransport
-	58, // 71: livekit.SIPOutboundConfig.headers_to_attributes:type_name -> livekit.SIPOutboundConfig.HeadersToAttributesEntry
-	59, // 72: livekit.SIPOutboundConfig.attributes_to_headers:type_name -> livekit.SIPOutboundConfig.AttributesToHeadersEntry
-	60, // 73: livekit.CreateSIPParticipantRequest.participant_attributes:type_name -> livekit.CreateSIPParticipantRequest.ParticipantAttributesEntry
-	63, // 74: livekit.CreateSIPParticipantRequest.ringing_timeout:type_name -> google.protobuf.Duration
-	63, // 75: livekit.CreateSIPParticipantRequest.max_call_duration:type_name -> google.protobuf.Duration
-	61, // 76: livekit.CreateSIPParticipantRequest.headers:type_name -> livekit.CreateSIPParticipantRequest.HeadersEntry
+	61, // 71: livekit.SIPOutboundConfig.headers_to_attributes:type_name -> livekit.SIPOutboundConfig.HeadersToAttributesEntry
+	62, // 72: livekit.SIPOutboundConfig.attributes_to_headers:type_name -> livekit.SIPOutboundConfig.AttributesToHeadersEntry
+	63, // 73: livekit.CreateSIPParticipantRequest.participant_attributes:type_name -> livekit.CreateSIPParticipantRequest.ParticipantAttributesEntry
+	66, // 74: livekit.CreateSIPParticipantRequest.ringing_timeout:type_name -> google.protobuf.Duration
+	66, // 75: livekit.CreateSIPParticipantRequest.max_call_duration:type_name -> google.protobuf.Duration
+	64, // 76: livekit.CreateSIPParticipantRequest.headers:type_name -> livekit.CreateSIPParticipantRequest.HeadersEntry
 	1,  // 77: livekit.CreateSIPParticipantRequest.include_headers:type_name -> livekit.SIPHeaderOptions
 	0,  // 78: livekit.CreateSIPParticipantRequest.media_encryption:type_name -> livekit.SIPMediaEncryption
-	44, // 79: livekit.CreateSIPParticipantRequest.trunk:type_name -> livekit.SIPOutboundConfig
-	7,  // 80: livekit.CreateSIPParticipantRequest.destination:type_name -> livekit.Destination
-	15, // 81: livekit.CreateSIPParticipantRequest.media:type_name -> livekit.SIPMediaConfig
-	9,  // 82: livekit.CreateSIPParticipantRequest.sip_request_uri:type_name -> livekit.SIPRequestDest
-	8,  // 83: livekit.CreateSIPParticipantRequest.sip_to_header:type_name -> livekit.SIPNamedDest
-	8,  // 84: livekit.CreateSIPParticipantRequest.sip_from_header:type_name -> livekit.SIPNamedDest
+	45, // 79: livekit.CreateSIPParticipantRequest.trunk:type_name -> livekit.SIPOutboundConfig
+	8,  // 80: livekit.CreateSIPParticipantRequest.destination:type_name -> livekit.Destination
+	16, // 81: livekit.CreateSIPParticipantRequest.media:type_name -> livekit.SIPMediaConfig
+	10, // 82: livekit.CreateSIPParticipantRequest.sip_request_uri:type_name -> livekit.SIPRequestDest
+	9,  // 83: livekit.CreateSIPParticipantRequest.sip_to_header:type_name -> livekit.SIPNamedDest
+	9,  // 84: livekit.CreateSIPParticipantRequest.sip_from_header:type_name -> livekit.SIPNamedDest
 	3,  // 85: livekit.CreateSIPParticipantRequest.dialtone:type_name -> livekit.SIPDialtone
-	62, // 86: livekit.TransferSIPParticipantRequest.headers:type_name -> livekit.TransferSIPParticipantRequest.HeadersEntry
-	63, // 87: livekit.TransferSIPParticipantRequest.ringing_timeout:type_name -> google.protobuf.Duration
+	65, // 86: livekit.TransferSIPParticipantRequest.headers:type_name -> livekit.TransferSIPParticipantRequest.HeadersEntry
+	66, // 87: livekit.TransferSIPParticipantRequest.ringing_timeout:type_name -> google.protobuf.Duration
 	3,  // 88: livekit.TransferSIPParticipantRequest.dialtone:type_name -> livekit.SIPDialtone
 	4,  // 89: livekit.TransferSIPParticipantResponse.status:type_name -> livekit.SIPTransferStatus
 	5,  // 90: livekit.TransferSIPParticipantResponse.reason:type_name -> livekit.SIPTransferReason
-	91, // [91:91] is the sub-list for method output_type
-	91, // [91:91] is the sub-list for method input_type
-	91, // [91:91] is the sub-list for extension type_name
-	91, // [91:91] is the sub-list for extension extendee
-	0,  // [0:91] is the sub-list for field type_name
+	51, // 91: livekit.TransferSIPParticipantResponse.sip_status:type_name -> livekit.SIPStatus
+	5,  // 92: livekit.SIPTransferError.reason:type_name -> livekit.SIPTransferReason
+	51, // 93: livekit.SIPTransferError.sip_status:type_name -> livekit.SIPStatus
+	6,  // 94: livekit.SIPStatus.code:type_name -> livekit.SIPStatusCode
+	95, // [95:95] is the sub-list for method output_type
+	95, // [95:95] is the sub-list for method input_type
+	95, // [95:95] is the sub-list for extension type_name
+	95, // [95:95] is the sub-list for extension extendee
+	0,  // [0:95] is the sub-list for field type_name
 }
 
 func init() { file_livekit_livekit_sip_proto_init() }
@@ -4353,8 +4839,8 @@ func file_livekit_livekit_sip_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_livekit_livekit_sip_proto_rawDesc), len(file_livekit_livekit_sip_proto_rawDesc)),
-			NumEnums:      7,
-			NumMessages:   56,
+			NumEnums:      8,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

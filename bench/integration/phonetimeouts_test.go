@@ -1,0 +1,61 @@
+package integration
+
+import (
+	"encoding/base64"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/genproto/googleapis/rpc/status"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"maille/bench/fasttest"
+	"maille/proto/livekit"
+)
+
+// The request enters through a node that does not run the call. Its ringing timeout exceeds every default.
+func TestRequestsOwnRingingTimeoutApplies(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
+	synctest.Test(t, func(t *testing.T) {
+		const ringing = 190 * time.Second
+		c := StartWith(t, 241, 20*time.Millisecond, enableInboundSIP, "paris", "lyon")
+		api := c.backend("lyon", phoneGrants)
+		api.createDispatchRule("standup", "")
+		time.Sleep(time.Second)
+		caller, callee := c.telephone("paris", "+33601"), c.carrier("paris") // the caller's trunk accepts REFER, and reports nothing
+		defer caller.close()
+		defer callee.close()
+		time.Sleep(time.Second)
+		trunk, start := api.trunk(callee.address, carrierPassword), time.Now()
+		wantTimeout := func(what, code, want string) {
+			if took := time.Since(start); code != want || took < ringing || took > ringing+5*time.Second {
+				t.Errorf("%s: %q after %v", what, code, took)
+			}
+		}
+		dialer, dialled := c.backend("lyon", phoneGrants), make(chan struct{})
+		go func() {
+			defer close(dialled)
+			wantTimeout("call", dialer.call("SIP/CreateSIPParticipant", &livekit.CreateSIPParticipantRequest{
+				SipTrunkId: trunk, SipCallTo: "away", RoomName: "standup", WaitUntilAnswered: true, RingingTimeout: durationpb.New(ringing),
+			}, new(livekit.SIPParticipantInfo)), "canceled")
+		}()
+		wantTimeout("transfer", api.call("SIP/TransferSIPParticipant", &livekit.TransferSIPParticipantRequest{
+			RoomName: "standup", ParticipantIdentity: "sip_+33601", TransferTo: "tel:+331", RingingTimeout: durationpb.New(ringing),
+		}, new(livekit.TransferSIPParticipantResponse)), "deadline_exceeded")
+		<-dialled
+
+		encoded, err := base64.StdEncoding.DecodeString(api.meta["error_details"])
+		check(t, err)
+		details, failure := new(status.Status), new(livekit.SIPTransferError)
+		check(t, proto.Unmarshal(encoded, details))
+		for _, d := range details.Details {
+			if d.MessageIs(failure) {
+				check(t, d.UnmarshalTo(failure))
+			}
+		}
+		if api.meta["sip_status_code"] != "408" || failure.Reason != livekit.SIPTransferReason_STR_RINGING_TIMEOUT || failure.TransferId != api.meta["sip_transfer_id"] {
+			t.Errorf("the transfer's error has the metadata %v and the detail %v", api.meta, failure)
+		}
+	})
+}
