@@ -64,6 +64,9 @@ func (r *Registry) putRule(ctx context.Context, tx *store.Tx, old, rule *livekit
 		scoped = r.owns(previous, rule) // an operator's edit does not widen a scope's rule by accident
 	}
 	MarkScoped(rule, scoped)
+	if err := restoreSecrets(old, rule); err != nil {
+		return nil, err
+	}
 	if err := cmp.Or(r.checkRule(rule), checkUsableRule(old, rule), r.checkScope(scope, rule), r.checkQuota(old, rule)); err != nil {
 		return nil, err
 	}
@@ -89,7 +92,7 @@ func (r *Registry) putRule(ctx context.Context, tx *store.Tx, old, rule *livekit
 // unmarked prepares a stored rule for a response.
 func unmarked(rule *livekit.SIPDispatchRuleInfo) *livekit.SIPDispatchRuleInfo {
 	MarkScoped(rule, false)
-	return rule
+	return withoutSecrets(rule)
 }
 
 // conflict reports whether two rules with the same PIN cannot both be stored. As on LiveKit's server, a specific rule may
