@@ -105,6 +105,13 @@ func TestRecordingSecretsStayHidden(t *testing.T) {
 			Output: &livekit.TrackEgressRequest_File{File: new(livekit.DirectFileOutput)},
 		}, new(livekit.EgressInfo))
 
+		running := new(livekit.ListEgressResponse)
+		call("", "Egress/ListEgress", new(livekit.ListEgressRequest), running)
+		urls := []string{plant("rtmp://10.2.0.1/app/*"), plant("mux://*"), plant("srt://10.2.0.1:1?streamid=*")}
+		for id, want := range map[string]string{running.Items[0].EgressId: "failed_precondition", "EG_none": "not_found"} {
+			call(want, "Egress/UpdateStream", &livekit.UpdateStreamRequest{EgressId: id, AddOutputUrls: urls, RemoveOutputUrls: urls}, new(livekit.EgressInfo))
+		}
+
 		time.Sleep(5 * time.Second)
 		list := new(livekit.ListEgressResponse)
 		if call("", "Egress/ListEgress", new(livekit.ListEgressRequest), list); len(list.Items) != 5 {

@@ -71,7 +71,7 @@ func (c *testCluster) checkRecordings(ids []string, want livekit.EgressStatus, r
 			return fmt.Errorf("%s lists %d recordings, want %d", n.Name(), len(list), len(ids))
 		}
 		for _, info := range list {
-			if info.Status == livekit.EgressStatus_EGRESS_FAILED && c.deaths[info.EgressId] >= 2 {
+			if info.Status >= livekit.EgressStatus_EGRESS_COMPLETE && info.Error != "" && c.deaths[info.EgressId] >= 2 {
 				givenUp[info.EgressId] = true // it may have caused the crashes, as far as the nodes can tell
 			} else if info.Status != want || info.Error != "" {
 				return fmt.Errorf("%s lists %v, want status %v", n.Name(), info, want)

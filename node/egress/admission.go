@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/emptypb"
 
 	"maille/node/cluster"
 	"maille/node/limits/overload"
@@ -26,10 +27,38 @@ type admission struct {
 
 	// admitting makes checking the quotas and storing a new recording one step.
 	admitting sync.Mutex
+	// starting holds the egress IDs that begin is working on, because several nodes can offer an automatic recording.
+	starting sync.Map
 }
 
-// begin starts a recording on this node. It validates as much as possible before it returns.
+// begin starts a recording on this node. Its errors satisfy isRefusal.
 func (a *admission) begin(ctx context.Context, _ cluster.Scope, info *livekit.EgressInfo) (*livekit.EgressInfo, error) {
+	id := info.EgressId
+	_, starting := a.starting.LoadOrStore(id, true)
+	if !starting {
+		defer a.starting.Delete(id)
+	}
+	if _, exists := a.registry.recordings.Get(id); exists || starting {
+		return nil, refusal(status.Errorf(codes.AlreadyExists, "egress %q has been started already", id))
+	}
+	out, err := a.start(ctx, info)
+	if err != nil {
+		return nil, refusal(err)
+	}
+	a.runner.onCommand(id) // the dispatcher may have revoked it already
+	return out, nil
+}
+
+// refusal marks an error as this node's answer. Its code cannot tell it from a response that was lost.
+func refusal(err error) error {
+	marked, _ := status.Convert(err).WithDetails(new(emptypb.Empty)) // fails only for a nil error
+	return marked.Err()
+}
+
+func isRefusal(err error) bool { return len(status.Convert(err).Details()) > 0 }
+
+// start validates as much as possible before it returns.
+func (a *admission) start(ctx context.Context, info *livekit.EgressInfo) (*livekit.EgressInfo, error) {
 	p, err := a.workspace.plan(info)
 	if err != nil {
 		return nil, err
@@ -50,6 +79,9 @@ func (a *admission) begin(ctx context.Context, _ cluster.Scope, info *livekit.Eg
 	if !a.topology.mayServe(record, a.cluster.Self()) {
 		return nil, status.Errorf(codes.Unavailable, "room %q may not be served in region %s; retry", info.RoomName, a.deps.Config.Region)
 	}
+	if ctx.Err() != nil { // the room must not show a recorder for a caller who has gone
+		return nil, tooSlow(a.cluster.Self())
+	}
 	now := a.cluster.AgreedNow()
 	rec := &meshpb.Recording{
 		Node: a.cluster.Self(), RoomEpoch: record.Epoch, Regions: record.Settings.GetAllowedRegions(),
@@ -67,6 +99,10 @@ func (a *admission) begin(ctx context.Context, _ cluster.Scope, info *livekit.Eg
 	if err := j.launch(ctx, record); err != nil {
 		return nil, err
 	}
+	if ctx.Err() != nil { // the caller has gone
+		j.abort()
+		return nil, tooSlow(a.cluster.Self())
+	}
 	info.UpdatedAt = j.clock.now().UnixNano()
 	if err := a.register(j); err != nil { // a recording that is not in the store could never be stopped
 		j.abort()
@@ -77,8 +113,8 @@ func (a *admission) begin(ctx context.Context, _ cluster.Scope, info *livekit.Eg
 	}
 	response := a.registry.public(j.record, info)
 	if err := a.runner.add(j); err != nil {
-		j.abort()
 		a.registry.recordings.Delete(info.EgressId)
+		j.abort()
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
 	return response, nil

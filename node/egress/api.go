@@ -9,9 +9,9 @@ import (
 )
 
 // StartRecording starts a recording on a suitable node, and returns its state. info must contain the request and the room
-// name. Errors are gRPC status errors.
+// name. Errors are gRPC status errors, and leave nothing recording.
 func (s *Service) StartRecording(ctx context.Context, info *livekit.EgressInfo) (*livekit.EgressInfo, error) {
-	return s.dispatcher.start(ctx, info)
+	return s.dispatcher.start(ctx, info, "")
 }
 
 // Stop stops a recording, whichever node runs it.

@@ -29,7 +29,7 @@ type build struct {
 }
 
 func (j *job) startBuild(ctx context.Context, ended time.Time) *build {
-	started := j.record.OriginNs > 0
+	started := j.record.OriginNs > 0 && !j.revoked()
 	b := &build{finisher: j.newFinisher(), done: make(chan struct{})}
 	b.skipped = !started || j.roomState.onlyUnrecordable()
 	ctx, cancel := context.WithTimeout(ctx, ended.Add(chunkRetention).Sub(j.clock.now()))
@@ -55,11 +55,17 @@ func (j *job) startBuild(ctx context.Context, ended time.Time) *build {
 
 // collect returns the result of a build that has ended, and adds its files to the job's record.
 func (j *job) collect(b *build) statemachine.Result {
-	r := statemachine.Result{Err: b.err, WhyEmpty: j.roomState.whyEmpty(), Incomplete: j.live.incomplete()}
+	r := statemachine.Result{File: j.plan.File, Err: b.err, WhyEmpty: j.roomState.whyEmpty(), Incomplete: j.live.incomplete()}
+	if j.revoked() {
+		r.WhyEmpty = "the request that started the recording has failed or was canceled"
+	}
 	if !j.plan.File {
 		r.Err = b.liveErr
 	} else if b.liveErr != nil && !b.skipped {
 		j.log.Warn("failed to send live output", "err", b.liveErr)
+	}
+	if errors.Is(r.Err, file.ErrEmpty) && j.file == 0 && len(j.env.cluster.Succession(b.finisher.laggards())) > 0 {
+		r.Err = errLagging
 	}
 	switch {
 	case b.skipped || errors.Is(r.Err, file.ErrEmpty):
@@ -111,6 +117,8 @@ const (
 	// resultTimeout is how long a node with a quorum waits to hear of the file that another node has stored.
 	resultTimeout = 30 * time.Second
 )
+
+var errLagging = errors.New("the media is still on the disk of another node")
 
 var errContested = errors.New("the file is waiting for an unreachable node that has also run this recording")
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -31,6 +32,7 @@ type fileStore interface {
 	Finish(ctx context.Context, name string, r io.ReaderAt, size int64) (storage.Placed, error)
 	StoredSize(ctx context.Context, filename string) (int64, error)
 	Shared() bool
+	Unshared() bool
 	Share(ctx context.Context) error
 	Versions(ctx context.Context, node string) ([]storage.Version, error)
 	Retire(ctx context.Context, chunks []string, known []storage.Version) error
@@ -50,10 +52,8 @@ const (
 
 // keepChunks leaves the chunks of a recording that produced no file to the salvager.
 func (j *job) keepChunks(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
-	defer cancel()
 	j.registry.saveLeftover(j.record, j.info)
-	j.store.Settle(ctx) // the last chunk may not be in the bucket yet
+	j.settle(ctx, cleanupTimeout) // the last chunk may not be in the bucket yet
 }
 
 // deleteChunks deletes the chunks that the stored files hold, and leaves any others to the salvager.
@@ -63,10 +63,14 @@ func (j *job) deleteChunks(ctx context.Context, f *finisher) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
+	if j.revoked() && j.store.Discard(ctx) == nil {
+		return
+	}
 	// A node that has lost the recording needs the credentials when it returns, and may have media on its disk.
-	lost := j.record.Crashes > 0 || int(j.record.Term) != j.term || missingFile(j.info)
+	lost := j.record.Crashes+j.record.FailedBuilds > 0 || int(j.record.Term) != j.term || missingFile(j.info) || len(f.laggards()) > 0
 	if lost {
 		j.registry.saveLeftover(j.record, j.info)
+		j.settle(ctx, settleTimeout) // that node needs all chunks to extend the file
 	}
 	f.rec.Term = j.record.Term
 	done, err := f.retire(ctx, false)
@@ -78,14 +82,29 @@ func (j *job) deleteChunks(ctx context.Context, f *finisher) {
 	}
 }
 
-// setLocalOnly records whether this node is the only one that can build the file.
+// setLocalOnly records whether this node has chunks that no other node can read. If the bucket is only behind, another
+// node still continues the same file, because a backend may know only the name that it asked for.
 func (j *job) setLocalOnly(localOnly bool) {
+	self := j.env.cluster.Self()
 	for len(j.record.OnlyOn) <= j.file {
 		j.record.OnlyOn = append(j.record.OnlyOn, "")
 	}
-	if j.record.OnlyOn[j.file] = ""; localOnly {
-		j.record.OnlyOn[j.file] = j.env.cluster.Self()
+	j.record.OnlyOn[j.file] = ""
+	j.record.Lagging = slices.DeleteFunc(j.record.Lagging, func(node string) bool { return node == self })
+	switch {
+	case !localOnly:
+	case j.output != nil && (j.output.Shared() || j.wasShared && !j.output.Unshared()):
+		j.record.Lagging = append(j.record.Lagging, self)
+	default:
+		j.record.OnlyOn[j.file] = self
 	}
+}
+
+// settle waits for the chunks to be uploaded, and reports whether other nodes can read them all.
+func (j *job) settle(ctx context.Context, timeout time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return j.store.Settle(ctx)
 }
 
 // setStorageErr records why the job is waiting for storage. A nil error means that the wait is over.

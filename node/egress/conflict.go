@@ -80,10 +80,10 @@ func (a *arbiter) defendEnd(rec *meshpb.Recording, info *livekit.EgressInfo) {
 	}
 }
 
-// misjudged reports whether a node that was cut off has failed a recording, which had in fact completed.
+// misjudged reports whether a node that was cut off has given up a recording, which had in fact completed.
 func misjudged(final *meshpb.Recording, later *livekit.EgressInfo) bool {
-	completed := infoOf(final).GetStatus() == livekit.EgressStatus_EGRESS_COMPLETE
-	return completed && later.Details == statemachine.ReasonCrashes.Details()
+	info, crashes := infoOf(final), statemachine.ReasonCrashes.Details()
+	return info.GetStatus() == livekit.EgressStatus_EGRESS_COMPLETE && info.Details != crashes && later.Details == crashes
 }
 
 // expireFinals drops the saved final record of a recording once all of its earlier records must have expired.

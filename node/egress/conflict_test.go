@@ -186,7 +186,7 @@ func TestCutOffNodeDoesNotEndRecording(t *testing.T) {
 	}, "brest", "lyon", "paris")
 }
 
-// A node that is cut off takes the recording's second node for dead too, and fails a recording that then completes.
+// A node that is cut off takes the recording's second node for dead too, and gives up a recording that then completes.
 func TestCutOffNodeDoesNotFailCompletedRecording(t *testing.T) {
 	inMesh(t, func(m *virtual) {
 		id := m.record("lyon", "ann", "1", m.upload)
@@ -195,7 +195,7 @@ func TestCutOffNodeDoesNotFailCompletedRecording(t *testing.T) {
 		m.speak("ann", speech(4*time.Second))
 		heal := m.isolate("paris")
 		m.speak("ann", speech(4*time.Second))
-		if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_FAILED {
+		if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_ENDING {
 			t.Fatalf("on the node that is cut off: %v", got)
 		}
 		m.stop("brest", id)

@@ -25,8 +25,9 @@ type controller struct {
 	quotas   *quotas
 }
 
+// stop also succeeds for a recording that is ending already. La Suite Meet never offers one that it has failed to stop.
 func (c *controller) stop(q *livekit.StopEgressRequest) (*livekit.EgressInfo, error) {
-	info, err := c.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) error {
+	info, err := c.sendCommand(q.EgressId, livekit.EgressStatus_EGRESS_ENDING, func(o *meshpb.RecordingOrder) error {
 		o.Stop = true
 		return nil
 	})
@@ -48,6 +49,9 @@ func (c *controller) stopDirectly(id string) (*livekit.EgressInfo, error) {
 	rec, info := c.registry.get(id)
 	if info == nil {
 		return nil, notFound(id)
+	}
+	if info.EndedAt > 0 {
+		return c.registry.public(rec, info), nil
 	}
 	if c.cluster.Health(rec.Node).Alive() {
 		ctx, cancel := context.WithTimeout(c.ctx, 2*cluster.ReachTimeout) // a ping, then the call
@@ -74,7 +78,7 @@ func notFound(id string) error { return status.Errorf(codes.NotFound, "egress do
 
 // setLayout changes the layout of a composite recording.
 func (c *controller) setLayout(q *livekit.UpdateLayoutRequest) (*livekit.EgressInfo, error) {
-	return c.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) error {
+	return c.sendCommand(q.EgressId, livekit.EgressStatus_EGRESS_ACTIVE, func(o *meshpb.RecordingOrder) error {
 		o.Layout = plan.ShortLayout(q.Layout)
 		return nil
 	})
@@ -101,11 +105,14 @@ func (c *controller) setStreams(q *livekit.UpdateStreamRequest) (*livekit.Egress
 	if err := checkStreamDestinations(c.ctx, c.deps.Destinations, q.AddOutputUrls...); err != nil {
 		return nil, err
 	}
-	return c.sendCommand(q.EgressId, change)
+	return c.sendCommand(q.EgressId, livekit.EgressStatus_EGRESS_ACTIVE, change)
 }
 
-// sendCommand sends a command to the node that runs a recording. Each command includes the earlier ones.
-func (c *controller) sendCommand(id string, change func(*meshpb.RecordingOrder) error) (*livekit.EgressInfo, error) {
+// sendCommand sends a command to the node that runs a recording, unless its status is past until. Each command includes
+// the earlier ones.
+func (c *controller) sendCommand(
+	id string, until livekit.EgressStatus, change func(*meshpb.RecordingOrder) error,
+) (*livekit.EgressInfo, error) {
 	return store.Transact(c.ctx, c.deps.Store, func(tx *store.Tx) (*livekit.EgressInfo, error) {
 		if err := tx.Lock(c.ctx, "egress", id); err != nil {
 			return nil, err
@@ -114,7 +121,7 @@ func (c *controller) sendCommand(id string, change func(*meshpb.RecordingOrder) 
 		if info == nil {
 			return nil, notFound(id)
 		}
-		if info.Status >= livekit.EgressStatus_EGRESS_ENDING {
+		if info.Status > until {
 			return nil, status.Errorf(codes.FailedPrecondition, "egress with status %s cannot be changed", info.Status)
 		}
 		o := c.registry.lastCommand(id)

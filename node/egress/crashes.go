@@ -34,14 +34,19 @@ const (
 	attemptTimeout = 150 * time.Millisecond
 )
 
+// tooManyCrashes reports whether a recording must not continue.
 func tooManyCrashes(rec *meshpb.Recording) bool {
 	return rec.RecentCrashes >= maxRecentCrashes || rec.Crashes >= maxCrashes
 }
 
+// hopeless reports whether maxRecentCrashes more nodes have died since, so that none may read the media again.
+func hopeless(rec *meshpb.Recording) bool {
+	return rec.RecentCrashes >= 2*maxRecentCrashes || rec.Crashes >= maxCrashes+maxRecentCrashes
+}
+
 func crashesError(rec *meshpb.Recording, info *livekit.EgressInfo) string {
 	return fmt.Sprintf("%d nodes died while they ran this recording, so it is not continued; "+
-		"any chunks stay in .unfinished/%s until a node has built a file from them, or for %d days",
-		rec.Crashes, info.EgressId, chunkRetention/(24*time.Hour))
+		"any chunks stay in .unfinished/%s for %d days", rec.Crashes, info.EgressId, chunkRetention/(24*time.Hour))
 }
 
 // withCrashes returns a copy of an orphan's record whose counts include its owner, unless the owner released it, and
@@ -94,7 +99,7 @@ func (j *job) forgetCrashes() {
 func (f *finisher) guard(ctx context.Context, build func() error) error {
 	if tooManyCrashes(f.rec) {
 		prefix, attempts := f.info.EgressId+"/salvage/", f.registry.attempts
-		if attempts.CountUnder(prefix) >= maxRecentCrashes {
+		if hopeless(f.rec) || attempts.CountUnder(prefix) >= maxRecentCrashes {
 			return errPostponed
 		}
 		id := prefix + f.writer

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"maille/bench/fasttest"
+	"maille/node/egress/statemachine"
 	"maille/proto/livekit"
 	"maille/relay/fault"
 )
@@ -23,7 +24,7 @@ func (m *mesh) owner(id string) string {
 
 func (m *virtual) wantGivenUp(id string) {
 	m.t.Helper()
-	if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_FAILED || !strings.Contains(got.Error, "nodes died") || m.owner(id) != "" {
+	if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_COMPLETE || got.Error != string(statemachine.ReasonCrashes) || m.owner(id) != "" {
 		m.t.Errorf("on node %q: %v", m.owner(id), got)
 	}
 }
@@ -47,9 +48,7 @@ func TestRecordingIsNotHandedOnForever(t *testing.T) {
 					time.Sleep(tc.interval)
 				}
 				m.wantGivenUp(id)
-				if files, chunks := m.files(); len(files) > 0 || len(chunks) == 0 {
-					m.t.Errorf("objects: %v %v", files, chunks)
-				}
+				m.wantOffered(id, "1.ogg")
 			}, "brest", "caen", "dijon", "lyon", "paris")
 		})
 	}
@@ -85,9 +84,38 @@ func TestDeathDuringTakeoverCounts(t *testing.T) {
 		}
 		m.fail("brest")
 		time.Sleep(20 * time.Second)
-		m.wantGivenUp(id)
 		m.network.Rejoin("store")
+		time.Sleep(time.Minute)
+		m.wantGivenUp(id)
 	}, "brest", "lyon", "paris")
+}
+
+// If building the file kills nodes too, the others leave the chunks alone.
+func TestFileIsNotBuiltForever(t *testing.T) {
+	inMesh(t, func(m *virtual) {
+		id := m.record("brest", "ann", "1", m.upload)
+		m.speak("ann", speech(6*time.Second))
+		m.network.Isolate("store") // so that each build lasts
+		for range 2 * maxRecentCrashes {
+			m.fail(m.owner(id))
+			time.Sleep(20 * time.Second)
+		}
+		m.network.Rejoin("store")
+		var survivor string
+		for _, n := range m.all {
+			if m.node(n.Name) == nil {
+				n.close() // its job would poll throughout the hour
+			} else {
+				survivor = n.Name
+			}
+		}
+		time.Sleep(absenceTimeout + purgeInterval)
+		files, chunks := m.files()
+		got := m.get(survivor, id)
+		if got.Status != livekit.EgressStatus_EGRESS_FAILED || !strings.Contains(got.Error, "4 nodes died") || len(files) > 0 || len(chunks) == 0 {
+			m.t.Errorf("%v, with the objects %v %v", got, files, chunks)
+		}
+	}, "brest", "caen", "dijon", "lyon", "paris")
 }
 
 // A single node that dies twice with a recording stops recording, however often it restarts, and stores what it has.

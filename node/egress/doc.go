@@ -3,7 +3,7 @@
 // # Life of a recording
 //
 //  1. dispatch.go: dispatcher.start validates the request (package plan) on the node that the backend called, and offers
-//     it to the nodes that serve the room.
+//     it to the nodes that serve the room. auto.go makes the requests that a room's settings call for.
 //  2. admission.go: admission.begin creates a job, which joins the room as a hidden participant and passes the requested
 //     tracks to package recorder. Live outputs are encoded in real time and sent by package cast (broadcast.go).
 //  3. run.go: job.run is the job's event loop. Package statemachine defines its states and transitions.
@@ -11,13 +11,14 @@
 //  5. control.go: controller.sendCommand stops or changes the recording from any node, also through the store.
 //  6. build.go: job.startBuild selects the media (package footage), remuxes or encodes it (render.go), and waits until
 //     the storage accepts the file (finish.go). The job then writes the manifest, and deletes the chunks (retire.go).
+//     If that fails, the nodes take turns at it (retry.go).
 //  7. salvager.go: salvager.run does the same for chunks that no job has finished (salvage.go). purge.go deletes those
 //     that expire.
 //
 // # Failover
 //
 // When package cluster reports that a recording's node is down, the next node that serves the room takes over (watch.go,
-// failover.go). If all chunks are on S3, where the new node can read them, the result is a single file. Otherwise the
+// failover.go). If the chunks go to S3, where the new node can read them, the result is a single file. Otherwise the
 // new node starts a second file, and the failed node finishes the first one when it comes back. A recording
 // has its own clock, which the new node continues (clock.go).
 //
@@ -30,7 +31,8 @@
 // # After a takeover
 //
 // Each job writes chunks under its own name (writers.go), and each file states up to where it holds each writer's media
-// (results.go). A chunk is deleted only when listed files hold it. Any other media becomes a further file.
+// (results.go). A chunk is deleted only when listed files hold it. Any other media is added to the file if all
+// chunks still exist, and otherwise becomes a further file.
 //
 //   - The file with the requested name is conditional and reconciled, as package storage describes. The salvager
 //     rebuilds it if a late upload has replaced it. Further files are idempotent.
@@ -40,7 +42,7 @@
 //
 // # Containment
 //
-// A panic fails one recording (fail.go), and a recording that kills its nodes is not handed on forever (crashes.go). A new
+// A panic ends one recording (fail.go), and a recording that kills its nodes is not handed on forever (crashes.go). A new
 // recording must pass plan.Check, quota.go and admission.go. Its media stays in its room's regions (topology.go). Its files
 // stay in its room's scope, and the credentials of the default storage on their node (workspace.go).
 package egress

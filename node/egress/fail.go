@@ -6,15 +6,11 @@ import (
 	"maille/node/egress/statemachine"
 )
 
-// abandon fails a job whose run method has panicked. The job's state may be corrupt, so the final record is derived from
+// abandon ends a job whose run method has panicked. The job's state may be corrupt, so the next record is derived from
 // the stored one.
 func (j *job) abandon(ctx context.Context) {
 	j.shutDown()
-	_ = j.unit.Do(func() {
-		ctx, cancel := context.WithTimeout(ctx, settleTimeout)
-		defer cancel()
-		j.store.Settle(ctx)
-	})
+	_ = j.unit.Do(func() { j.settle(ctx, settleTimeout) })
 	_ = j.unit.Do(func() { _ = j.store.Close() })
 	rec, info := j.registry.get(j.info.EgressId)
 	switch {

@@ -76,11 +76,12 @@ func spoil(t *testing.T, n *member, id string) {
 	}
 }
 
-// wantPanicked checks that a recording has failed after one panic, and that no node runs it.
+// wantPanicked checks that a recording has ended with a file after one panic, and that no node runs it.
 func (m *virtual) wantPanicked(b *bomb, id string) *livekit.EgressInfo {
 	m.t.Helper()
 	info := m.get("paris", id)
-	if info.Status != livekit.EgressStatus_EGRESS_FAILED || info.Error != string(statemachine.ReasonPanic) {
+	if stopped := strings.HasPrefix(info.Details, statemachine.ReasonStopped.Details()); info.Status != livekit.EgressStatus_EGRESS_COMPLETE ||
+		!stopped && info.Error != string(statemachine.ReasonPanic) {
 		m.t.Errorf("after the panic: %v", info)
 	}
 	if n := b.monitor.Counts()["recording"]; n != 1 {
@@ -92,13 +93,13 @@ func (m *virtual) wantPanicked(b *bomb, id string) *livekit.EgressInfo {
 			m.t.Errorf("%s still runs the recording", name)
 		}
 	}
-	if !slices.Contains(sent, "egress_ended EGRESS_FAILED") {
+	if !slices.Contains(sent, "egress_ended EGRESS_COMPLETE") {
 		m.t.Errorf("events: %v", sent)
 	}
 	return info
 }
 
-// A panic fails one recording. Another recording on the same node continues, and what was recorded is kept.
+// A panic ends one recording. Another recording on the same node continues, and what was recorded is kept.
 func TestPanicFailsOneRecording(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
@@ -158,7 +159,7 @@ func TestPanicInEncoder(t *testing.T) {
 		b.arm("(*job).encode")
 		m.speak("cleo", vp8(3*time.Second))
 		m.stop("paris", id)
-		time.Sleep(5 * time.Second)
+		time.Sleep(20 * time.Second)
 		m.wantPanicked(b, id)
 		if n := m.node("paris").service.deps.Encoders.InUse(); n != 0 {
 			m.t.Errorf("%d encoders are in use", n)
@@ -166,7 +167,7 @@ func TestPanicInEncoder(t *testing.T) {
 	}, "paris")
 }
 
-// A recording whose takeover panics is failed instead of being offered to the next node.
+// A recording whose takeover panics is not continued by the next node.
 func TestPanicInTakeover(t *testing.T) {
 	b := newBomb()
 	inConfiguredMesh(t, b.configure, func(m *virtual) {
@@ -176,9 +177,7 @@ func TestPanicInTakeover(t *testing.T) {
 		m.fail("lyon")
 		time.Sleep(20 * time.Second)
 		m.wantPanicked(b, id)
-		if _, chunks := m.files(); len(chunks) == 0 {
-			m.t.Error("the chunks were deleted")
-		}
+		m.wantOffered(id, "1.ogg")
 	}, "brest", "lyon", "paris")
 }
 

@@ -32,7 +32,7 @@ func (s *successor) takeOver(ctx context.Context, rec *meshpb.Recording) {
 		return
 	}
 	own := s.withCrashes(rec, info.EgressId)
-	if tooManyCrashes(own) {
+	if hopeless(own) || tooManyCrashes(own) && s.registry.endTime(rec, info).IsZero() {
 		s.registry.failOrphan(own, statemachine.ReasonCrashes, crashesError(own, info))
 		return
 	}

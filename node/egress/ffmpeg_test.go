@@ -50,6 +50,7 @@ exec %s "$@"`, complete)
 	inConfiguredMesh(t, func(_ string, d *feature.Deps) { d.Config.Region = "fr" }, func(m *virtual) {
 		info := composite(&livekit.RoomCompositeEgressRequest{AudioOnly: true, FileOutputs: output(new(livekit.EncodedFileOutput))})
 		info.RoomName = "standup"
+		m.settle() // the nodes ask ffmpeg when they start
 		if err := os.WriteFile(filepath.Join(dir, "ffmpeg"), []byte(script), 0o700); err != nil {
 			m.t.Fatal(err)
 		}

@@ -68,14 +68,16 @@ func (f *finisher) options(originNs int64) footage.Options {
 // storeWhole builds the file with the requested name from all chunks of an origin. It returns storage.ErrTaken if that
 // name is another node's, and file.ErrEmpty if there is no media.
 func (f *finisher) storeWhole(ctx context.Context, originNs int64) error {
-	var err error
-	if c := f.composition; c != nil {
+	outdated, err := f.compositionOutdated(ctx, originNs)
+	switch c := f.composition; {
+	case err != nil:
+	case c != nil && !outdated:
 		err = c.deliver(ctx, func(r rendering, _ bool) error {
 			held := r.media.Held()
 			held[f.writer] = f.length()
 			return f.offer(ctx, r, held)
 		})
-	} else {
+	default:
 		media := f.archive.Whole(f.options(originNs))
 		err = f.render(ctx, media, func(r rendering, last bool) error {
 			if r.media.Start() == 0 {
@@ -88,6 +90,20 @@ func (f *finisher) storeWhole(ctx context.Context, originNs int64) error {
 		return fmt.Errorf("%w: %w", storage.ErrTaken, err)
 	}
 	return err
+}
+
+// compositionOutdated reports whether other nodes have added media since the job's composition started.
+func (f *finisher) compositionOutdated(ctx context.Context, originNs int64) (bool, error) {
+	for _, w := range f.archive.Writers {
+		if f.composition == nil || w.ID == f.writer || w.OriginNs != originNs {
+			continue
+		}
+		held := f.composition.media.Held()[w.ID]
+		if added, err := f.archive.Remainder(ctx, w, held, f.options(originNs)); added != nil || err != nil {
+			return true, err
+		}
+	}
+	return false, nil
 }
 
 // heldIf credits a selection's media to the last of its files, so that none counts as stored before all are.

@@ -21,10 +21,13 @@ func (j *job) handOver(ctx context.Context, at time.Time) {
 	j.live.handOver()
 	shared := j.release(ctx)
 	j.closeLive(ctx, settleTimeout) // the next node reads the playlist only when its own first segment is ready
+	own := onlyOn(j.record, j.file) == j.env.cluster.Self()
 	if shared {
 		_ = j.store.Forget(ctx) // otherwise the salvager does it after a restart
+	} else if !own {
+		j.settle(ctx, lateSettleTimeout)
 	}
-	j.closePart(ctx, !shared)
+	j.closePart(ctx, own)
 }
 
 // suspend keeps the chunks, so that this node continues the same file after its restart, as it does after a crash.
@@ -40,9 +43,7 @@ func (j *job) yield(ctx context.Context, at time.Time) {
 	j.stopRecorder(ctx, at)
 	j.live.handOver()
 	j.closeLive(ctx, 0)
-	late, cancel := context.WithTimeout(ctx, lateSettleTimeout)
-	defer cancel()
-	j.store.Settle(late)
+	j.settle(ctx, lateSettleTimeout)
 	rec, info := j.registry.get(j.info.EgressId)
 	own := fileStartedAt(info, j.record.OriginNs) != nil && onlyOn(rec, j.file) == j.env.cluster.Self()
 	j.closePart(ctx, own)
@@ -72,9 +73,7 @@ func (j *job) closeLive(ctx context.Context, timeout time.Duration) {
 
 // release lets another node take over immediately. It reports whether other nodes can read all chunks.
 func (j *job) release(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
-	defer cancel()
-	shared := j.store.Settle(ctx)
+	shared := j.settle(ctx, settleTimeout)
 	if j.ended.IsZero() && j.record.OriginNs > 0 {
 		j.setLocalOnly(!shared)
 	}

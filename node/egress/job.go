@@ -41,6 +41,8 @@ type job struct {
 	store   jobStore
 	output  fileStore // the same as store, or nil if there is no file output
 	log     *slog.Logger
+	// wasShared is set if the bucket has accepted the chunks of the file that this job continues.
+	wasShared bool
 	// unit ends the recording if it panics. parser runs the code that parses a publisher's media. In a composite it is a
 	// separate unit, whose panics affect only that publisher's track.
 	unit, parser *fault.Unit
@@ -182,8 +184,11 @@ func (j *job) abort() {
 	if j.shutDown(); j.store == nil {
 		return
 	}
-	if !j.resumes {
-		_ = j.unit.Do(func() { _ = j.store.Discard(context.Background()) })
+	// Another node may have started the same automatic recording.
+	if _, taken := j.registry.recordings.Get(j.info.EgressId); !j.resumes && !taken {
+		ctx, cancel := context.WithTimeout(j.env.ctx, cleanupTimeout)
+		defer cancel()
+		_ = j.unit.Do(func() { _ = j.store.Discard(ctx) })
 	}
 	_ = j.unit.Do(func() { _ = j.store.Close() })
 }
@@ -200,6 +205,9 @@ func (j *job) stopRecorder(ctx context.Context, at time.Time) {
 
 // length returns the duration of the recording once it has ended.
 func (j *job) length() time.Duration { return time.Duration(j.duration.Load()) }
+
+// revoked reports whether the request that started the recording has failed.
+func (j *job) revoked() bool { return j.registry.lastCommand(j.info.EgressId).GetRevoked() }
 
 // noteEnd records when the media had to end, and until when it was expected.
 func (j *job) noteEnd(why statemachine.Reason, at time.Time) {

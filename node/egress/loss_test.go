@@ -158,6 +158,26 @@ func TestLateMediaBecomesAFile(t *testing.T) {
 	}
 }
 
+// A node returns with media that would extend the file, but its owner has removed it.
+func TestRemovedFileIsNotExtended(t *testing.T) {
+	inMesh(t, func(m *virtual) {
+		id := m.record("lyon", "ann", "1", m.upload)
+		m.speak("ann", words(0, 10))
+		var restart func()
+		m.lagAnd(func() { restart = m.fail("lyon") })
+		m.stop("paris", id)
+		time.Sleep(time.Minute)
+		if _, err := m.backend.DeleteObject("meetings", "1.ogg"); err != nil {
+			t.Fatal(err)
+		}
+		restart()
+		time.Sleep(time.Minute)
+		if files, chunks := m.files(); len(files) != 1 || heard(m.read(files[0])) != "9-19" || len(chunks) > 0 {
+			t.Errorf("objects: %v %v", files, chunks)
+		}
+	}, "brest", "lyon", "paris")
+}
+
 // A node freezes during its upload, and the upload lands after its successor's longer file.
 func TestLateUploadDoesNotReplaceTheFile(t *testing.T) {
 	for _, conditions := range []string{"honoured", "ignored", "refused"} {
@@ -215,8 +235,8 @@ func TestLateUploadDoesNotReplaceTheFile(t *testing.T) {
 	}
 }
 
-// A node finishes the file and deletes the chunks just before a node that cannot see that takes over.
-func TestSuccessorDoesNotReplaceAFinishedFile(t *testing.T) {
+// A node without a quorum finishes the file just before a node that cannot see that takes over.
+func TestSuccessorExtendsAFinishedFile(t *testing.T) {
 	inMesh(t, func(m *virtual) {
 		id := m.record("lyon", "ann", "1", m.upload)
 		m.speak("ann", words(0, 10))
@@ -233,7 +253,7 @@ func TestSuccessorDoesNotReplaceAFinishedFile(t *testing.T) {
 		}
 		m.stop("paris", id)
 		time.Sleep(2 * time.Minute)
-		m.wantHeard(id, "0-10", "13-40")
+		m.wantHeard(id, "0-10 13-40")
 	}, "brest", "lyon", "paris")
 }
 

@@ -49,6 +49,9 @@ type mesh struct {
 	// settle, if not nil, waits until the nodes have nothing left to do at this instant.
 	settle func()
 
+	// roster holds the participants that automatic recordings see.
+	roster atomic.Pointer[[]*livekit.ParticipantInfo]
+
 	mu     sync.Mutex         // guards the fields below and each member's events
 	behind string             // the node to which Raft has not replicated the room yet
 	nodes  map[string]*member // nodes that have not failed
@@ -215,6 +218,13 @@ func (n *member) State() *state.State {
 		return state.New()
 	}
 	return n.Node.State()
+}
+
+func (n *member) Participants(*meshpb.Room) ([]*livekit.ParticipantInfo, error) {
+	if roster := n.m.roster.Load(); roster != nil {
+		return slices.Clone(*roster), nil
+	}
+	return nil, nil
 }
 
 func (n *member) AddRecorder(_ *meshpb.Room, rec room.Recorder) (leave func(), err error) {

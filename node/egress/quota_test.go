@@ -101,9 +101,7 @@ func TestStopWhenCommandsAreFull(t *testing.T) {
 // A guest who keeps publishing tracks does not keep the others from being recorded automatically.
 func TestAutomaticRecordingsOfOneGuest(t *testing.T) {
 	inMesh(t, func(m *virtual) {
-		auto, _ := proto.Marshal(&livekit.RoomEgress{Tracks: new(livekit.AutoTrackEgress)})
-		m.net.Apply(&meshpb.Command{Body: &meshpb.Command_UpdateRoom{UpdateRoom: &meshpb.UpdateRoom{Name: "standup", Epoch: 1, Settings: &meshpb.RoomSettings{Egress: auto}}}})
-		time.Sleep(time.Second)
+		m.setAuto(&livekit.RoomEgress{Tracks: new(livekit.AutoTrackEgress)})
 		s := m.node("paris").service
 		publish := func(who string, track *livekit.TrackInfo) int {
 			s.autoStarter.onEvent(&livekit.WebhookEvent{Event: events.TrackPublished, Room: &livekit.Room{Name: "standup"}, Participant: &livekit.ParticipantInfo{Identity: who}, Track: track})

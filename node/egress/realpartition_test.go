@@ -70,7 +70,7 @@ func TestRealStoreLateUpload(t *testing.T) {
 	}
 }
 
-// Each side of a partition has one speaker of a composite with an HLS output. The files hold both of them, and the
+// Each side of a partition has one speaker of a composite with an HLS output. The file holds both of them, and the
 // playlist plays to its end.
 func TestRealStoreCompositePartition(t *testing.T) {
 	encoded.Need(t)
@@ -102,16 +102,13 @@ func TestRealStoreCompositePartition(t *testing.T) {
 	time.Sleep(time.Second)
 	m.stop("paris", id)
 	dir, info := s.download(), m.get("paris", id)
-	if info.Status != livekit.EgressStatus_EGRESS_COMPLETE || len(info.FileResults) != 2 {
+	if info.Status != livekit.EgressStatus_EGRESS_COMPLETE || len(info.FileResults) != 1 {
 		t.Fatalf("%v", info)
 	}
-	for i, want := range []int{12, 6} {
-		f := info.FileResults[i]
-		path := filepath.Join(dir, f.Filename)
-		off := encoded.Length(t, path) - time.Duration(f.Duration)
-		if got := encoded.Tones(t, path); len(got) != want || off.Abs() > 200*time.Millisecond {
-			t.Errorf("%s has tones at %v, and its duration is off by %v", f.Filename, got, off)
-		}
+	path := filepath.Join(dir, "room.mp4")
+	off := encoded.Length(t, path) - time.Duration(info.FileResults[0].Duration)
+	if got := encoded.Tones(t, path); len(got) != 18 || off.Abs() > 200*time.Millisecond {
+		t.Errorf("the file has tones at %v, and its duration is off by %v", got, off)
 	}
 	playlist := filepath.Join(dir, "tv.m3u8")
 	text, _ := os.ReadFile(playlist)

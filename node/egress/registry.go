@@ -125,7 +125,7 @@ func (r *registry) checkOrphaned(rec *meshpb.Recording, id string) error {
 	return nil
 }
 
-// failOrphan fails a recording that runs on no node, without reading its media.
+// failOrphan ends a recording that runs on no node, without reading its media.
 func (r *registry) failOrphan(rec *meshpb.Recording, why statemachine.Reason, message string) {
 	if r.checkOrphaned(rec, infoOf(rec).GetEgressId()) != nil {
 		return
@@ -135,9 +135,14 @@ func (r *registry) failOrphan(rec *meshpb.Recording, why statemachine.Reason, me
 	r.fail(rec, why, message)
 }
 
-// fail stores and announces the end of a recording that has no working job. Its chunks are left to the salvager.
+// fail ends a recording that has no working job. Unless another job may still build its file, fail announces the failure,
+// and leaves the chunks to the salvager.
 func (r *registry) fail(rec *meshpb.Recording, why statemachine.Reason, message string) {
 	info, now := r.describe(rec), r.topology.clockOf(rec).now().UnixNano()
+	if why.IsFault() && len(info.FileResults) > 0 && mayRetry(rec) {
+		r.interrupt(rec, info, why)
+		return
+	}
 	info.Status, info.Error, info.Details, info.UpdatedAt = livekit.EgressStatus_EGRESS_FAILED, message, why.Details(), now
 	if info.EndedAt == 0 {
 		info.EndedAt = cmp.Or(r.cutTime(rec, info.EgressId), now)

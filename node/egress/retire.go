@@ -38,7 +38,7 @@ func (f *finisher) retire(ctx context.Context, overdue bool) (done bool, err err
 			done = false
 		}
 	}
-	if !done && f.pending() { // the markers must stay for the node that builds the file
+	if !done && (f.pending() || f.output.Shared() && !overdue) { // another node needs them to build or extend the file
 		return false, nil
 	}
 	err = f.output.Retire(ctx, chunks, versions)
@@ -58,6 +58,9 @@ func (f *finisher) contested(versions []storage.Version, overdue bool) bool {
 		return false
 	}
 	known, self, quorum := f.known(), f.env.cluster.Self(), f.env.deps.Raft.Quorum()
+	if len(versions) > 0 && (!quorum || f.awaitsLaggard()) { // more media may come, also from across a partition
+		return true
+	}
 	unheard := slices.ContainsFunc(versions, func(v storage.Version) bool {
 		listed := known.main(v.OriginNs)
 		return listed == nil || v.Samples > listed.Samples
@@ -70,6 +73,23 @@ func (f *finisher) contested(versions []storage.Version, overdue bool) bool {
 	offered := slices.ContainsFunc(f.stored, func(file *meshpb.RecordingFile) bool { return !file.Extra })
 	marked := slices.ContainsFunc(versions, func(v storage.Version) bool { return v.Node == nodeTag(self) })
 	return unheard || absent || offered && !marked && f.output.Shared()
+}
+
+// laggards returns the other nodes that had chunks which the bucket lacked when they lost the recording.
+func (f *finisher) laggards() []string {
+	return slices.DeleteFunc(slices.Clone(f.rec.Lagging), func(node string) bool {
+		return node == f.env.cluster.Self() || node == f.rec.Node
+	})
+}
+
+// awaitsLaggard reports whether the chunks are left to another node, which may extend the file. Laggards that are alive
+// do not wait for each other.
+func (f *finisher) awaitsLaggard() bool {
+	others, self := f.laggards(), f.env.cluster.Self()
+	if self != f.rec.Node && slices.Contains(f.rec.Lagging, self) {
+		return len(f.env.cluster.Succession(others)) < len(others)
+	}
+	return len(others) > 0
 }
 
 // replacedBy reports whether the storage has the given version instead of the listed one.

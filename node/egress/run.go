@@ -53,6 +53,9 @@ func (j *job) initialState() statemachine.State {
 		Takeover: j.term > 0, LaterFile: j.file > 0, MaxDuration: time.Duration(j.env.deps.Config.Record.LongestS) * time.Second,
 		Started: j.info.Status != livekit.EgressStatus_EGRESS_STARTING, Unannounced: j.record.Unannounced, End: j.ended,
 	}
+	if why := statemachine.ReasonOf(j.info.Details); !j.ended.IsZero() && (why.IsFault() || why == statemachine.ReasonLimit) {
+		s.Reason = why
+	}
 	if j.record.OriginNs > 0 {
 		s.Origin = time.Unix(0, j.record.OriginNs)
 	}
@@ -82,6 +85,7 @@ func (l *loop) next(ctx context.Context) statemachine.Event {
 	e := statemachine.Event{Kind: statemachine.Proceed, Panicked: j.unit.Failed(), ShuttingDown: j.env.watching.Err() != nil, Result: l.result}
 	e.HasSuccessor = e.ShuttingDown && len(j.topology.inRegion(j.record, j.info, j.env.cluster.Peers())) > 0
 	e.Resumable = j.workspace.resumes != nil && j.live == nil && j.workspace.resumes(j.info)
+	e.MayRetry = j.plan.File && mayRetry(j.record)
 	return e
 }
 
@@ -184,6 +188,8 @@ func (l *loop) perform(ctx context.Context, a statemachine.Action) {
 		j.deleteChunks(ctx, l.build.finisher)
 	case statemachine.Release:
 		j.release(ctx)
+	case statemachine.Retry:
+		j.retry(ctx, l.result.Err)
 	case statemachine.HandOver:
 		j.handOver(ctx, s.End)
 	case statemachine.Suspend:

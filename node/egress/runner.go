@@ -39,6 +39,7 @@ func (r *runner) newJob(p *plan.Plan, info *livekit.EgressInfo, rec *meshpb.Reco
 		healthySince: time.Now(), resumes: rec.Term > 0, writer: newWriterID(rec.Term, r.cluster.Self()),
 		clock: r.topology.clockOf(rec),
 	}
+	j.wasShared = rec.OriginNs > 0 && onlyOn(rec, j.file) == ""
 	j.roomState.plan, j.roomState.log = p, j.log
 	rec.DefaultStorage = p.DefaultStorage
 	j.unit = r.deps.Faults.Unit(fault.Recording, func(error) { j.end(statemachine.ReasonPanic) }, "room", info.RoomName, "egress", info.EgressId)
@@ -108,13 +109,14 @@ func (r *runner) answerStop(_ context.Context, _ cluster.Scope, q *livekit.Egres
 	return q, nil
 }
 
-// spawn runs fn in the background, unless the node is shutting down.
-func (r *runner) spawn(fn func()) {
+// spawn runs fn in the background, unless the node is shutting down. It reports whether it does.
+func (r *runner) spawn(fn func()) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.closed {
 		r.unit.Go(&r.wg, fn)
 	}
+	return !r.closed
 }
 
 // shutDown refuses new work, and asks the background loops and the jobs to end.

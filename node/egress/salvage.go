@@ -32,7 +32,7 @@ func salvageActionFor(rec *meshpb.Recording, info *livekit.EgressInfo, file int)
 	switch current := currentFile(rec, info); {
 	case ended(info) || file < current:
 		return settle
-	case file == current && info.Status < livekit.EgressStatus_EGRESS_ENDING:
+	case file == current && (info.Status < livekit.EgressStatus_EGRESS_ENDING || len(rec.Lagging) > 0):
 		return share
 	}
 	return keep
@@ -41,10 +41,10 @@ func salvageActionFor(rec *meshpb.Recording, info *livekit.EgressInfo, file int)
 // salvage stores the media in a set of chunks that no listed file holds, and then deletes them. It reports whether
 // nothing is left to do.
 func (f *finisher) salvage(ctx context.Context) (done bool, err error) {
-	if deleted := f.workspace.deleted; deleted != nil && deleted(f.info.RoomName, f.info.EgressId) {
+	if deleted := f.workspace.deleted; deleted != nil && deleted(f.info.RoomName, f.info.EgressId) || f.revoked() {
 		return true, f.output.Discard(ctx)
 	}
-	overdue := ended(f.info) && f.clock.now().Sub(time.Unix(0, f.info.EndedAt)) >= absenceTimeout
+	overdue := ended(f.info) && f.clock.now().Sub(time.Unix(0, max(f.info.EndedAt, f.info.UpdatedAt))) >= absenceTimeout
 	if err := f.open(ctx); err != nil {
 		return false, err
 	}
@@ -99,9 +99,16 @@ func (f *finisher) salvageWriter(ctx context.Context, w footage.Writer, overdue 
 	if unbuilt && holderDown && f.plan.S3 != nil && !overdue {
 		return errPostponed
 	}
+	extend, err := f.extendable(ctx, w.OriginNs)
+	if extend {
+		err = f.output.Share(ctx) // for the next node that has more
+	}
+	if err != nil {
+		return err
+	}
 	return f.guard(ctx, func() error {
 		var err error
-		if unbuilt || damaged {
+		if unbuilt || damaged || extend {
 			err = f.storeWhole(ctx, w.OriginNs)
 		}
 		if err == nil || errors.Is(err, storage.ErrTaken) || errors.Is(err, file.ErrEmpty) {
@@ -109,6 +116,24 @@ func (f *finisher) salvageWriter(ctx context.Context, w footage.Writer, overdue 
 		}
 		return errors.Join(err, f.list())
 	})
+}
+
+// extendable reports whether the listed file can be built again with more media: its owner has not removed it, and the
+// chunks still have all that it holds.
+func (f *finisher) extendable(ctx context.Context, originNs int64) (bool, error) {
+	listed := f.known().main(originNs)
+	if len(listed.GetHeldNs()) == 0 || !f.output.Shared() {
+		return false, nil
+	}
+	for id, held := range listed.HeldNs {
+		if !slices.ContainsFunc(f.archive.Writers, func(w footage.Writer) bool {
+			return w.ID == id && w.End+overlapMargin >= time.Duration(held)
+		}) {
+			return false, nil
+		}
+	}
+	size, err := f.output.StoredSize(ctx, listed.Filename)
+	return size == listed.Size, err
 }
 
 // damaged reports whether a late upload has replaced the listed file, on a store without conditional writes.

@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"maille/node/cluster"
+	"maille/node/egress/compose"
 	"maille/node/egress/storage"
 	"maille/node/feature"
+	"maille/node/util/ffmpeg"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	"maille/relay/fault"
@@ -100,10 +102,13 @@ func assemble(e *env, w *workspace) *Service {
 		finals: make(map[string]*meshpb.Recording), watched: make(map[string]watchedEnd),
 	}
 	s.lister = &lister{env: e, topology: s.topology, registry: s.registry}
-	s.dispatcher = &dispatcher{env: e, topology: s.topology, registry: s.registry, quotas: s.quotas}
+	s.dispatcher = &dispatcher{env: e, topology: s.topology, registry: s.registry, runner: s.runner, quotas: s.quotas}
 	s.admission = &admission{env: e, topology: s.topology, registry: s.registry, workspace: s.workspace, runner: s.runner, quotas: s.quotas}
 	s.controller = &controller{env: e, topology: s.topology, registry: s.registry, quotas: s.quotas}
-	s.autoStarter = &autoStarter{env: e, topology: s.topology, runner: s.runner, quotas: s.quotas, dispatcher: s.dispatcher}
+	s.autoStarter = &autoStarter{
+		env: e, topology: s.topology, registry: s.registry, runner: s.runner, quotas: s.quotas, dispatcher: s.dispatcher,
+		starting: make(map[string]bool),
+	}
 	s.successor = &successor{env: e, topology: s.topology, registry: s.registry, workspace: s.workspace, runner: s.runner}
 	s.watcher = &watcher{
 		env: e, topology: s.topology, registry: s.registry, runner: s.runner, arbiter: s.arbiter, successor: s.successor,
@@ -121,8 +126,12 @@ func assemble(e *env, w *workspace) *Service {
 	return s
 }
 
-// Start starts the background work: taking over the recordings of failed nodes and cleaning up leftover chunks.
+// Start starts the background work, such as taking over the recordings of failed nodes and cleaning up leftover chunks.
 func (s *Service) Start() {
+	if !s.workspace.skipComposition { // from a cold disk, ffmpeg can take longer to answer than a backend waits
+		s.runner.spawn(func() { _ = ffmpeg.Require(s.watching, compose.Components()) })
+	}
+	s.deps.Faults.Loop(s.watching, &s.runner.wg, "automatic recordings", func() { s.autoStarter.run(s.watching) })
 	s.deps.Faults.Loop(s.watching, &s.runner.wg, "recording takeover", func() { s.watcher.run(s.watching) })
 	s.deps.Faults.Loop(s.watching, &s.runner.wg, "recording salvage", func() { s.salvager.run(s.watching) })
 	s.deps.Faults.Loop(s.watching, &s.runner.wg, "recording purge", func() { s.purger.run(s.watching) })

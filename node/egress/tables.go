@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"maille/node/config"
 	"maille/node/store"
 	"maille/proto/livekit"
@@ -77,21 +79,31 @@ func roomLabel(room string) string       { return "room/" + room }
 func activeRoomLabel(room string) string { return "active/" + room }
 func scopeLabel(scope string) string     { return "scope/" + scope } // recordings that have not been stopped
 
+// requestLabel is the same for the recordings of one room instance whose requests are equal, whether or not they have
+// ended and lost their secrets.
+func requestLabel(info *livekit.EgressInfo) string {
+	request := redacted(&livekit.EgressInfo{RoomId: info.RoomId, Request: info.Request})
+	encoded, _ := proto.MarshalOptions{Deterministic: true}.Marshal(request) // it has been decoded or encoded before
+	return "request/" + digest(encoded)
+}
+
 func labels(rec *meshpb.Recording, scopes config.Scopes) []string {
 	info := infoOf(rec)
-	switch {
-	case info == nil:
+	if info == nil {
 		return nil
+	}
+	out := []string{roomLabel(info.RoomName), requestLabel(info)}
+	switch {
 	case !ended(info):
-		out := []string{roomLabel(info.RoomName), activeLabel, activeRoomLabel(info.RoomName), ownerLabel(rec.Node)}
+		out = append(out, activeLabel, activeRoomLabel(info.RoomName), ownerLabel(rec.Node))
 		if scope := scopes.OfRoom(info.RoomName); scope != nil && info.Status < livekit.EgressStatus_EGRESS_ENDING {
 			out = append(out, scopeLabel(scope.Name))
 		}
 		return out
 	case rec.Term > 0:
-		return []string{roomLabel(info.RoomName), finisherLabel(rec.Node), finalLabel}
+		out = append(out, finalLabel)
 	}
-	return []string{roomLabel(info.RoomName), finisherLabel(rec.Node)}
+	return append(out, finisherLabel(rec.Node))
 }
 
 func lateFileID(id, node string, file int) string { return id + "/" + node + chunkSetName("", file) }

@@ -128,10 +128,11 @@ func TestChunksAreDeletedAfterAWeek(t *testing.T) {
 		m.stop("paris", id)
 		time.Sleep(10 * time.Second)
 		m.busy.Store(false)
+		stopped := time.Now()
+		time.Sleep(time.Hour)
 		if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_FAILED || !strings.Contains(got.Error, "QuotaExceeded") {
 			t.Errorf("in a full bucket: %v", got)
 		}
-		stopped := time.Now()
 		for _, tc := range []struct {
 			later time.Duration
 			want  int

@@ -74,6 +74,9 @@ func (o *orphan) due(down time.Time) time.Time {
 		// time to replace the record.
 		from = latest(from, latest(down, o.found).Add(downDelay), o.written.Add(writeDelay))
 	}
+	if failed := int(o.rec.FailedBuilds); failed > 0 && o.rec.Node == "" {
+		from = latest(from, o.written.Add(buildBackoff.Delay(failed-1)))
+	}
 	return latest(from.Add(cluster.Takeover{Stagger: takeoverStagger}.Wait(o.rank)), o.notBefore)
 }
 
@@ -207,6 +210,10 @@ func (w *watcher) takeoverRank(rec *meshpb.Recording, info *livekit.EgressInfo) 
 	candidates = w.cluster.Succession(candidates)
 	if allowed := w.topology.inRegion(rec, info, candidates); len(allowed) > 0 || !w.topology.lost(rec) { // any node can fail a lost recording
 		candidates = allowed
+	}
+	if len(candidates) > 0 { // a build may have failed because of its node
+		turn := int(rec.FailedBuilds) % len(candidates)
+		candidates = slices.Concat(candidates[turn:], candidates[:turn])
 	}
 	return slices.Index(w.topology.overloadedLast(candidates), w.cluster.Self())
 }

@@ -747,7 +747,7 @@ func (x StreamInfo_Status) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StreamInfo_Status.Descriptor instead.
 func (StreamInfo_Status) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{38, 0}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{40, 0}
 }
 
 // Options that this server does not implement. Their fields are not declared, so that the
@@ -2138,6 +2138,234 @@ func (*AutoTrackEgress_Azure) isAutoTrackEgress_Output() {}
 
 func (*AutoTrackEgress_AliOSS) isAutoTrackEgress_Output() {}
 
+type ParticipantEgressConfig struct {
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	PreferScreenShare bool                   `protobuf:"varint,1,opt,name=prefer_screen_share,json=preferScreenShare,proto3" json:"prefer_screen_share,omitempty"`
+	CaptureData       bool                   `protobuf:"varint,2,opt,name=capture_data,json=captureData,proto3" json:"capture_data,omitempty"`
+	// Types that are valid to be assigned to Encoding:
+	//
+	//	*ParticipantEgressConfig_Preset
+	//	*ParticipantEgressConfig_Advanced
+	Encoding      isParticipantEgressConfig_Encoding `protobuf_oneof:"encoding"`
+	Outputs       []*Output                          `protobuf:"bytes,5,rep,name=outputs,proto3" json:"outputs,omitempty"`
+	Storage       *StorageConfig                     `protobuf:"bytes,6,opt,name=storage,proto3" json:"storage,omitempty"`
+	Webhooks      []*WebhookConfig                   `protobuf:"bytes,7,rep,name=webhooks,proto3" json:"webhooks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ParticipantEgressConfig) Reset() {
+	*x = ParticipantEgressConfig{}
+	mi := &file_livekit_livekit_egress_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ParticipantEgressConfig) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ParticipantEgressConfig) ProtoMessage() {}
+
+func (x *ParticipantEgressConfig) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_livekit_egress_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ParticipantEgressConfig.ProtoReflect.Descriptor instead.
+func (*ParticipantEgressConfig) Descriptor() ([]byte, []int) {
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *ParticipantEgressConfig) GetPreferScreenShare() bool {
+	if x != nil {
+		return x.PreferScreenShare
+	}
+	return false
+}
+
+func (x *ParticipantEgressConfig) GetCaptureData() bool {
+	if x != nil {
+		return x.CaptureData
+	}
+	return false
+}
+
+func (x *ParticipantEgressConfig) GetEncoding() isParticipantEgressConfig_Encoding {
+	if x != nil {
+		return x.Encoding
+	}
+	return nil
+}
+
+func (x *ParticipantEgressConfig) GetPreset() EncodingOptionsPreset {
+	if x != nil {
+		if x, ok := x.Encoding.(*ParticipantEgressConfig_Preset); ok {
+			return x.Preset
+		}
+	}
+	return EncodingOptionsPreset_H264_720P_30
+}
+
+func (x *ParticipantEgressConfig) GetAdvanced() *EncodingOptions {
+	if x != nil {
+		if x, ok := x.Encoding.(*ParticipantEgressConfig_Advanced); ok {
+			return x.Advanced
+		}
+	}
+	return nil
+}
+
+func (x *ParticipantEgressConfig) GetOutputs() []*Output {
+	if x != nil {
+		return x.Outputs
+	}
+	return nil
+}
+
+func (x *ParticipantEgressConfig) GetStorage() *StorageConfig {
+	if x != nil {
+		return x.Storage
+	}
+	return nil
+}
+
+func (x *ParticipantEgressConfig) GetWebhooks() []*WebhookConfig {
+	if x != nil {
+		return x.Webhooks
+	}
+	return nil
+}
+
+type isParticipantEgressConfig_Encoding interface {
+	isParticipantEgressConfig_Encoding()
+}
+
+type ParticipantEgressConfig_Preset struct {
+	Preset EncodingOptionsPreset `protobuf:"varint,3,opt,name=preset,proto3,enum=livekit.EncodingOptionsPreset,oneof"`
+}
+
+type ParticipantEgressConfig_Advanced struct {
+	Advanced *EncodingOptions `protobuf:"bytes,4,opt,name=advanced,proto3,oneof"`
+}
+
+func (*ParticipantEgressConfig_Preset) isParticipantEgressConfig_Encoding() {}
+
+func (*ParticipantEgressConfig_Advanced) isParticipantEgressConfig_Encoding() {}
+
+type TrackEgressConfig struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Types that are valid to be assigned to Encoding:
+	//
+	//	*TrackEgressConfig_Preset
+	//	*TrackEgressConfig_Advanced
+	Encoding      isTrackEgressConfig_Encoding `protobuf_oneof:"encoding"`
+	Outputs       []*Output                    `protobuf:"bytes,3,rep,name=outputs,proto3" json:"outputs,omitempty"`
+	Storage       *StorageConfig               `protobuf:"bytes,4,opt,name=storage,proto3" json:"storage,omitempty"`
+	Webhooks      []*WebhookConfig             `protobuf:"bytes,5,rep,name=webhooks,proto3" json:"webhooks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrackEgressConfig) Reset() {
+	*x = TrackEgressConfig{}
+	mi := &file_livekit_livekit_egress_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrackEgressConfig) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrackEgressConfig) ProtoMessage() {}
+
+func (x *TrackEgressConfig) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_livekit_egress_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrackEgressConfig.ProtoReflect.Descriptor instead.
+func (*TrackEgressConfig) Descriptor() ([]byte, []int) {
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *TrackEgressConfig) GetEncoding() isTrackEgressConfig_Encoding {
+	if x != nil {
+		return x.Encoding
+	}
+	return nil
+}
+
+func (x *TrackEgressConfig) GetPreset() EncodingOptionsPreset {
+	if x != nil {
+		if x, ok := x.Encoding.(*TrackEgressConfig_Preset); ok {
+			return x.Preset
+		}
+	}
+	return EncodingOptionsPreset_H264_720P_30
+}
+
+func (x *TrackEgressConfig) GetAdvanced() *EncodingOptions {
+	if x != nil {
+		if x, ok := x.Encoding.(*TrackEgressConfig_Advanced); ok {
+			return x.Advanced
+		}
+	}
+	return nil
+}
+
+func (x *TrackEgressConfig) GetOutputs() []*Output {
+	if x != nil {
+		return x.Outputs
+	}
+	return nil
+}
+
+func (x *TrackEgressConfig) GetStorage() *StorageConfig {
+	if x != nil {
+		return x.Storage
+	}
+	return nil
+}
+
+func (x *TrackEgressConfig) GetWebhooks() []*WebhookConfig {
+	if x != nil {
+		return x.Webhooks
+	}
+	return nil
+}
+
+type isTrackEgressConfig_Encoding interface {
+	isTrackEgressConfig_Encoding()
+}
+
+type TrackEgressConfig_Preset struct {
+	Preset EncodingOptionsPreset `protobuf:"varint,1,opt,name=preset,proto3,enum=livekit.EncodingOptionsPreset,oneof"`
+}
+
+type TrackEgressConfig_Advanced struct {
+	Advanced *EncodingOptions `protobuf:"bytes,2,opt,name=advanced,proto3,oneof"`
+}
+
+func (*TrackEgressConfig_Preset) isTrackEgressConfig_Encoding() {}
+
+func (*TrackEgressConfig_Advanced) isTrackEgressConfig_Encoding() {}
+
 // Newer clients send this instead of the requests above.
 type StartEgressRequest struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -2162,7 +2390,7 @@ type StartEgressRequest struct {
 
 func (x *StartEgressRequest) Reset() {
 	*x = StartEgressRequest{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[16]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2174,7 +2402,7 @@ func (x *StartEgressRequest) String() string {
 func (*StartEgressRequest) ProtoMessage() {}
 
 func (x *StartEgressRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[16]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2187,7 +2415,7 @@ func (x *StartEgressRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartEgressRequest.ProtoReflect.Descriptor instead.
 func (*StartEgressRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{16}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *StartEgressRequest) GetRoomName() string {
@@ -2327,7 +2555,7 @@ type TemplateSource struct {
 
 func (x *TemplateSource) Reset() {
 	*x = TemplateSource{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[17]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2339,7 +2567,7 @@ func (x *TemplateSource) String() string {
 func (*TemplateSource) ProtoMessage() {}
 
 func (x *TemplateSource) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[17]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2352,7 +2580,7 @@ func (x *TemplateSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TemplateSource.ProtoReflect.Descriptor instead.
 func (*TemplateSource) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{17}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TemplateSource) GetLayout() string {
@@ -2399,7 +2627,7 @@ type MediaSource struct {
 
 func (x *MediaSource) Reset() {
 	*x = MediaSource{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[18]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2411,7 +2639,7 @@ func (x *MediaSource) String() string {
 func (*MediaSource) ProtoMessage() {}
 
 func (x *MediaSource) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[18]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2424,7 +2652,7 @@ func (x *MediaSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MediaSource.ProtoReflect.Descriptor instead.
 func (*MediaSource) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{18}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *MediaSource) GetVideo() isMediaSource_Video {
@@ -2507,7 +2735,7 @@ type ParticipantVideo struct {
 
 func (x *ParticipantVideo) Reset() {
 	*x = ParticipantVideo{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[19]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2519,7 +2747,7 @@ func (x *ParticipantVideo) String() string {
 func (*ParticipantVideo) ProtoMessage() {}
 
 func (x *ParticipantVideo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[19]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2532,7 +2760,7 @@ func (x *ParticipantVideo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ParticipantVideo.ProtoReflect.Descriptor instead.
 func (*ParticipantVideo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{19}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ParticipantVideo) GetIdentity() string {
@@ -2559,7 +2787,7 @@ type AudioConfig struct {
 
 func (x *AudioConfig) Reset() {
 	*x = AudioConfig{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[20]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2571,7 +2799,7 @@ func (x *AudioConfig) String() string {
 func (*AudioConfig) ProtoMessage() {}
 
 func (x *AudioConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[20]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2584,7 +2812,7 @@ func (x *AudioConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AudioConfig.ProtoReflect.Descriptor instead.
 func (*AudioConfig) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{20}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AudioConfig) GetCaptureAll() bool {
@@ -2618,7 +2846,7 @@ type AudioRoute struct {
 
 func (x *AudioRoute) Reset() {
 	*x = AudioRoute{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[21]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2630,7 +2858,7 @@ func (x *AudioRoute) String() string {
 func (*AudioRoute) ProtoMessage() {}
 
 func (x *AudioRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[21]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2643,7 +2871,7 @@ func (x *AudioRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AudioRoute.ProtoReflect.Descriptor instead.
 func (*AudioRoute) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{21}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AudioRoute) GetMatch() isAudioRoute_Match {
@@ -2739,7 +2967,7 @@ type Output struct {
 
 func (x *Output) Reset() {
 	*x = Output{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[22]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2751,7 +2979,7 @@ func (x *Output) String() string {
 func (*Output) ProtoMessage() {}
 
 func (x *Output) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[22]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2764,7 +2992,7 @@ func (x *Output) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Output.ProtoReflect.Descriptor instead.
 func (*Output) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{22}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Output) GetConfig() isOutput_Config {
@@ -2856,7 +3084,7 @@ type FileOutput struct {
 
 func (x *FileOutput) Reset() {
 	*x = FileOutput{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[23]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2868,7 +3096,7 @@ func (x *FileOutput) String() string {
 func (*FileOutput) ProtoMessage() {}
 
 func (x *FileOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[23]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2881,7 +3109,7 @@ func (x *FileOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileOutput.ProtoReflect.Descriptor instead.
 func (*FileOutput) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{23}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FileOutput) GetFileType() EncodedFileType {
@@ -2920,7 +3148,7 @@ type StorageConfig struct {
 
 func (x *StorageConfig) Reset() {
 	*x = StorageConfig{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[24]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2932,7 +3160,7 @@ func (x *StorageConfig) String() string {
 func (*StorageConfig) ProtoMessage() {}
 
 func (x *StorageConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[24]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2945,7 +3173,7 @@ func (x *StorageConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorageConfig.ProtoReflect.Descriptor instead.
 func (*StorageConfig) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{24}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *StorageConfig) GetProvider() isStorageConfig_Provider {
@@ -3037,7 +3265,7 @@ type EncodedFileOutput struct {
 
 func (x *EncodedFileOutput) Reset() {
 	*x = EncodedFileOutput{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[25]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3049,7 +3277,7 @@ func (x *EncodedFileOutput) String() string {
 func (*EncodedFileOutput) ProtoMessage() {}
 
 func (x *EncodedFileOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[25]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3062,7 +3290,7 @@ func (x *EncodedFileOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EncodedFileOutput.ProtoReflect.Descriptor instead.
 func (*EncodedFileOutput) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{25}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *EncodedFileOutput) GetFileType() EncodedFileType {
@@ -3168,7 +3396,7 @@ type StreamOutput struct {
 
 func (x *StreamOutput) Reset() {
 	*x = StreamOutput{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[26]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3180,7 +3408,7 @@ func (x *StreamOutput) String() string {
 func (*StreamOutput) ProtoMessage() {}
 
 func (x *StreamOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[26]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3193,7 +3421,7 @@ func (x *StreamOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamOutput.ProtoReflect.Descriptor instead.
 func (*StreamOutput) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{26}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *StreamOutput) GetProtocol() StreamProtocol {
@@ -3240,7 +3468,7 @@ type SegmentedFileOutput struct {
 
 func (x *SegmentedFileOutput) Reset() {
 	*x = SegmentedFileOutput{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[27]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3252,7 +3480,7 @@ func (x *SegmentedFileOutput) String() string {
 func (*SegmentedFileOutput) ProtoMessage() {}
 
 func (x *SegmentedFileOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[27]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3265,7 +3493,7 @@ func (x *SegmentedFileOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SegmentedFileOutput.ProtoReflect.Descriptor instead.
 func (*SegmentedFileOutput) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{27}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SegmentedFileOutput) GetProtocol() SegmentedFileProtocol {
@@ -3410,7 +3638,7 @@ type ImageOutput struct {
 
 func (x *ImageOutput) Reset() {
 	*x = ImageOutput{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[28]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3422,7 +3650,7 @@ func (x *ImageOutput) String() string {
 func (*ImageOutput) ProtoMessage() {}
 
 func (x *ImageOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[28]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3435,7 +3663,7 @@ func (x *ImageOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImageOutput.ProtoReflect.Descriptor instead.
 func (*ImageOutput) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{28}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ImageOutput) GetCaptureInterval() uint32 {
@@ -3579,7 +3807,7 @@ type S3Upload struct {
 
 func (x *S3Upload) Reset() {
 	*x = S3Upload{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[29]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3591,7 +3819,7 @@ func (x *S3Upload) String() string {
 func (*S3Upload) ProtoMessage() {}
 
 func (x *S3Upload) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[29]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3604,7 +3832,7 @@ func (x *S3Upload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use S3Upload.ProtoReflect.Descriptor instead.
 func (*S3Upload) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{29}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *S3Upload) GetAccessKey() string {
@@ -3720,7 +3948,7 @@ type EncodingOptions struct {
 
 func (x *EncodingOptions) Reset() {
 	*x = EncodingOptions{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[30]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3732,7 +3960,7 @@ func (x *EncodingOptions) String() string {
 func (*EncodingOptions) ProtoMessage() {}
 
 func (x *EncodingOptions) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[30]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3745,7 +3973,7 @@ func (x *EncodingOptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EncodingOptions.ProtoReflect.Descriptor instead.
 func (*EncodingOptions) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{30}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *EncodingOptions) GetWidth() int32 {
@@ -3843,7 +4071,7 @@ type StopEgressRequest struct {
 
 func (x *StopEgressRequest) Reset() {
 	*x = StopEgressRequest{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[31]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3855,7 +4083,7 @@ func (x *StopEgressRequest) String() string {
 func (*StopEgressRequest) ProtoMessage() {}
 
 func (x *StopEgressRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[31]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3868,7 +4096,7 @@ func (x *StopEgressRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopEgressRequest.ProtoReflect.Descriptor instead.
 func (*StopEgressRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{31}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *StopEgressRequest) GetEgressId() string {
@@ -3888,7 +4116,7 @@ type UpdateLayoutRequest struct {
 
 func (x *UpdateLayoutRequest) Reset() {
 	*x = UpdateLayoutRequest{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[32]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3900,7 +4128,7 @@ func (x *UpdateLayoutRequest) String() string {
 func (*UpdateLayoutRequest) ProtoMessage() {}
 
 func (x *UpdateLayoutRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[32]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3913,7 +4141,7 @@ func (x *UpdateLayoutRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateLayoutRequest.ProtoReflect.Descriptor instead.
 func (*UpdateLayoutRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{32}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *UpdateLayoutRequest) GetEgressId() string {
@@ -3943,7 +4171,7 @@ type UpdateStreamRequest struct {
 
 func (x *UpdateStreamRequest) Reset() {
 	*x = UpdateStreamRequest{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[33]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3955,7 +4183,7 @@ func (x *UpdateStreamRequest) String() string {
 func (*UpdateStreamRequest) ProtoMessage() {}
 
 func (x *UpdateStreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[33]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3968,7 +4196,7 @@ func (x *UpdateStreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateStreamRequest.ProtoReflect.Descriptor instead.
 func (*UpdateStreamRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{33}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *UpdateStreamRequest) GetEgressId() string {
@@ -4011,7 +4239,7 @@ type ListEgressRequest struct {
 
 func (x *ListEgressRequest) Reset() {
 	*x = ListEgressRequest{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[34]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4023,7 +4251,7 @@ func (x *ListEgressRequest) String() string {
 func (*ListEgressRequest) ProtoMessage() {}
 
 func (x *ListEgressRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[34]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4036,7 +4264,7 @@ func (x *ListEgressRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEgressRequest.ProtoReflect.Descriptor instead.
 func (*ListEgressRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{34}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListEgressRequest) GetRoomName() string {
@@ -4077,7 +4305,7 @@ type ListEgressResponse struct {
 
 func (x *ListEgressResponse) Reset() {
 	*x = ListEgressResponse{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[35]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4089,7 +4317,7 @@ func (x *ListEgressResponse) String() string {
 func (*ListEgressResponse) ProtoMessage() {}
 
 func (x *ListEgressResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[35]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4102,7 +4330,7 @@ func (x *ListEgressResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEgressResponse.ProtoReflect.Descriptor instead.
 func (*ListEgressResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{35}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListEgressResponse) GetItems() []*EgressInfo {
@@ -4160,7 +4388,7 @@ type EgressInfo struct {
 
 func (x *EgressInfo) Reset() {
 	*x = EgressInfo{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[36]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4172,7 +4400,7 @@ func (x *EgressInfo) String() string {
 func (*EgressInfo) ProtoMessage() {}
 
 func (x *EgressInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[36]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4185,7 +4413,7 @@ func (x *EgressInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EgressInfo.ProtoReflect.Descriptor instead.
 func (*EgressInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{36}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *EgressInfo) GetEgressId() string {
@@ -4477,7 +4705,7 @@ type FileInfo struct {
 
 func (x *FileInfo) Reset() {
 	*x = FileInfo{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[37]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4489,7 +4717,7 @@ func (x *FileInfo) String() string {
 func (*FileInfo) ProtoMessage() {}
 
 func (x *FileInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[37]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4502,7 +4730,7 @@ func (x *FileInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileInfo.ProtoReflect.Descriptor instead.
 func (*FileInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{37}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *FileInfo) GetFilename() string {
@@ -4564,7 +4792,7 @@ type StreamInfo struct {
 
 func (x *StreamInfo) Reset() {
 	*x = StreamInfo{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[38]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4576,7 +4804,7 @@ func (x *StreamInfo) String() string {
 func (*StreamInfo) ProtoMessage() {}
 
 func (x *StreamInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[38]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4589,7 +4817,7 @@ func (x *StreamInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamInfo.ProtoReflect.Descriptor instead.
 func (*StreamInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{38}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *StreamInfo) GetUrl() string {
@@ -4657,7 +4885,7 @@ type StreamInfoList struct {
 
 func (x *StreamInfoList) Reset() {
 	*x = StreamInfoList{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[39]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4669,7 +4897,7 @@ func (x *StreamInfoList) String() string {
 func (*StreamInfoList) ProtoMessage() {}
 
 func (x *StreamInfoList) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[39]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4682,7 +4910,7 @@ func (x *StreamInfoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamInfoList.ProtoReflect.Descriptor instead.
 func (*StreamInfoList) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{39}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *StreamInfoList) GetInfo() []*StreamInfo {
@@ -4709,7 +4937,7 @@ type SegmentsInfo struct {
 
 func (x *SegmentsInfo) Reset() {
 	*x = SegmentsInfo{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[40]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4721,7 +4949,7 @@ func (x *SegmentsInfo) String() string {
 func (*SegmentsInfo) ProtoMessage() {}
 
 func (x *SegmentsInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[40]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4734,7 +4962,7 @@ func (x *SegmentsInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SegmentsInfo.ProtoReflect.Descriptor instead.
 func (*SegmentsInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{40}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SegmentsInfo) GetPlaylistName() string {
@@ -4812,7 +5040,7 @@ type ImagesInfo struct {
 
 func (x *ImagesInfo) Reset() {
 	*x = ImagesInfo{}
-	mi := &file_livekit_livekit_egress_proto_msgTypes[41]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4824,7 +5052,7 @@ func (x *ImagesInfo) String() string {
 func (*ImagesInfo) ProtoMessage() {}
 
 func (x *ImagesInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_egress_proto_msgTypes[41]
+	mi := &file_livekit_livekit_egress_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4837,7 +5065,7 @@ func (x *ImagesInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImagesInfo.ProtoReflect.Descriptor instead.
 func (*ImagesInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{41}
+	return file_livekit_livekit_egress_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ImagesInfo) GetImageCount() int64 {
@@ -4962,7 +5190,25 @@ const file_livekit_livekit_egress_proto_rawDesc = "" +
 	"\x05azure\x18\x04 \x01(\v2\x18.livekit.AzureBlobUploadH\x00R\x05azure\x12/\n" +
 	"\x06aliOSS\x18\x06 \x01(\v2\x15.livekit.AliOSSUploadH\x00R\x06aliOSS\x12)\n" +
 	"\x10disable_manifest\x18\x05 \x01(\bR\x0fdisableManifestB\b\n" +
-	"\x06output\"\xd7\x03\n" +
+	"\x06output\"\xfb\x02\n" +
+	"\x17ParticipantEgressConfig\x12.\n" +
+	"\x13prefer_screen_share\x18\x01 \x01(\bR\x11preferScreenShare\x12!\n" +
+	"\fcapture_data\x18\x02 \x01(\bR\vcaptureData\x128\n" +
+	"\x06preset\x18\x03 \x01(\x0e2\x1e.livekit.EncodingOptionsPresetH\x00R\x06preset\x126\n" +
+	"\badvanced\x18\x04 \x01(\v2\x18.livekit.EncodingOptionsH\x00R\badvanced\x12)\n" +
+	"\aoutputs\x18\x05 \x03(\v2\x0f.livekit.OutputR\aoutputs\x120\n" +
+	"\astorage\x18\x06 \x01(\v2\x16.livekit.StorageConfigR\astorage\x122\n" +
+	"\bwebhooks\x18\a \x03(\v2\x16.livekit.WebhookConfigR\bwebhooksB\n" +
+	"\n" +
+	"\bencoding\"\xa2\x02\n" +
+	"\x11TrackEgressConfig\x128\n" +
+	"\x06preset\x18\x01 \x01(\x0e2\x1e.livekit.EncodingOptionsPresetH\x00R\x06preset\x126\n" +
+	"\badvanced\x18\x02 \x01(\v2\x18.livekit.EncodingOptionsH\x00R\badvanced\x12)\n" +
+	"\aoutputs\x18\x03 \x03(\v2\x0f.livekit.OutputR\aoutputs\x120\n" +
+	"\astorage\x18\x04 \x01(\v2\x16.livekit.StorageConfigR\astorage\x122\n" +
+	"\bwebhooks\x18\x05 \x03(\v2\x16.livekit.WebhookConfigR\bwebhooksB\n" +
+	"\n" +
+	"\bencoding\"\xd7\x03\n" +
 	"\x12StartEgressRequest\x12\x1b\n" +
 	"\troom_name\x18\x01 \x01(\tR\broomName\x125\n" +
 	"\btemplate\x18\x02 \x01(\v2\x17.livekit.TemplateSourceH\x00R\btemplate\x12&\n" +
@@ -5290,7 +5536,7 @@ func file_livekit_livekit_egress_proto_rawDescGZIP() []byte {
 }
 
 var file_livekit_livekit_egress_proto_enumTypes = make([]protoimpl.EnumInfo, 14)
-var file_livekit_livekit_egress_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_livekit_livekit_egress_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_livekit_livekit_egress_proto_goTypes = []any{
 	(EgressStatus)(0),                   // 0: livekit.EgressStatus
 	(EncodedFileType)(0),                // 1: livekit.EncodedFileType
@@ -5322,153 +5568,165 @@ var file_livekit_livekit_egress_proto_goTypes = []any{
 	(*DirectFileOutput)(nil),            // 27: livekit.DirectFileOutput
 	(*AutoParticipantEgress)(nil),       // 28: livekit.AutoParticipantEgress
 	(*AutoTrackEgress)(nil),             // 29: livekit.AutoTrackEgress
-	(*StartEgressRequest)(nil),          // 30: livekit.StartEgressRequest
-	(*TemplateSource)(nil),              // 31: livekit.TemplateSource
-	(*MediaSource)(nil),                 // 32: livekit.MediaSource
-	(*ParticipantVideo)(nil),            // 33: livekit.ParticipantVideo
-	(*AudioConfig)(nil),                 // 34: livekit.AudioConfig
-	(*AudioRoute)(nil),                  // 35: livekit.AudioRoute
-	(*Output)(nil),                      // 36: livekit.Output
-	(*FileOutput)(nil),                  // 37: livekit.FileOutput
-	(*StorageConfig)(nil),               // 38: livekit.StorageConfig
-	(*EncodedFileOutput)(nil),           // 39: livekit.EncodedFileOutput
-	(*StreamOutput)(nil),                // 40: livekit.StreamOutput
-	(*SegmentedFileOutput)(nil),         // 41: livekit.SegmentedFileOutput
-	(*ImageOutput)(nil),                 // 42: livekit.ImageOutput
-	(*S3Upload)(nil),                    // 43: livekit.S3Upload
-	(*EncodingOptions)(nil),             // 44: livekit.EncodingOptions
-	(*StopEgressRequest)(nil),           // 45: livekit.StopEgressRequest
-	(*UpdateLayoutRequest)(nil),         // 46: livekit.UpdateLayoutRequest
-	(*UpdateStreamRequest)(nil),         // 47: livekit.UpdateStreamRequest
-	(*ListEgressRequest)(nil),           // 48: livekit.ListEgressRequest
-	(*ListEgressResponse)(nil),          // 49: livekit.ListEgressResponse
-	(*EgressInfo)(nil),                  // 50: livekit.EgressInfo
-	(*FileInfo)(nil),                    // 51: livekit.FileInfo
-	(*StreamInfo)(nil),                  // 52: livekit.StreamInfo
-	(*StreamInfoList)(nil),              // 53: livekit.StreamInfoList
-	(*SegmentsInfo)(nil),                // 54: livekit.SegmentsInfo
-	(*ImagesInfo)(nil),                  // 55: livekit.ImagesInfo
-	nil,                                 // 56: livekit.S3Upload.MetadataEntry
-	(*WebhookConfig)(nil),               // 57: livekit.WebhookConfig
-	(ParticipantInfo_Kind)(0),           // 58: livekit.ParticipantInfo.Kind
-	(*TokenPagination)(nil),             // 59: livekit.TokenPagination
+	(*ParticipantEgressConfig)(nil),     // 30: livekit.ParticipantEgressConfig
+	(*TrackEgressConfig)(nil),           // 31: livekit.TrackEgressConfig
+	(*StartEgressRequest)(nil),          // 32: livekit.StartEgressRequest
+	(*TemplateSource)(nil),              // 33: livekit.TemplateSource
+	(*MediaSource)(nil),                 // 34: livekit.MediaSource
+	(*ParticipantVideo)(nil),            // 35: livekit.ParticipantVideo
+	(*AudioConfig)(nil),                 // 36: livekit.AudioConfig
+	(*AudioRoute)(nil),                  // 37: livekit.AudioRoute
+	(*Output)(nil),                      // 38: livekit.Output
+	(*FileOutput)(nil),                  // 39: livekit.FileOutput
+	(*StorageConfig)(nil),               // 40: livekit.StorageConfig
+	(*EncodedFileOutput)(nil),           // 41: livekit.EncodedFileOutput
+	(*StreamOutput)(nil),                // 42: livekit.StreamOutput
+	(*SegmentedFileOutput)(nil),         // 43: livekit.SegmentedFileOutput
+	(*ImageOutput)(nil),                 // 44: livekit.ImageOutput
+	(*S3Upload)(nil),                    // 45: livekit.S3Upload
+	(*EncodingOptions)(nil),             // 46: livekit.EncodingOptions
+	(*StopEgressRequest)(nil),           // 47: livekit.StopEgressRequest
+	(*UpdateLayoutRequest)(nil),         // 48: livekit.UpdateLayoutRequest
+	(*UpdateStreamRequest)(nil),         // 49: livekit.UpdateStreamRequest
+	(*ListEgressRequest)(nil),           // 50: livekit.ListEgressRequest
+	(*ListEgressResponse)(nil),          // 51: livekit.ListEgressResponse
+	(*EgressInfo)(nil),                  // 52: livekit.EgressInfo
+	(*FileInfo)(nil),                    // 53: livekit.FileInfo
+	(*StreamInfo)(nil),                  // 54: livekit.StreamInfo
+	(*StreamInfoList)(nil),              // 55: livekit.StreamInfoList
+	(*SegmentsInfo)(nil),                // 56: livekit.SegmentsInfo
+	(*ImagesInfo)(nil),                  // 57: livekit.ImagesInfo
+	nil,                                 // 58: livekit.S3Upload.MetadataEntry
+	(*WebhookConfig)(nil),               // 59: livekit.WebhookConfig
+	(ParticipantInfo_Kind)(0),           // 60: livekit.ParticipantInfo.Kind
+	(*TokenPagination)(nil),             // 61: livekit.TokenPagination
 }
 var file_livekit_livekit_egress_proto_depIdxs = []int32{
-	39,  // 0: livekit.RoomCompositeEgressRequest.file:type_name -> livekit.EncodedFileOutput
-	40,  // 1: livekit.RoomCompositeEgressRequest.stream:type_name -> livekit.StreamOutput
-	41,  // 2: livekit.RoomCompositeEgressRequest.segments:type_name -> livekit.SegmentedFileOutput
+	41,  // 0: livekit.RoomCompositeEgressRequest.file:type_name -> livekit.EncodedFileOutput
+	42,  // 1: livekit.RoomCompositeEgressRequest.stream:type_name -> livekit.StreamOutput
+	43,  // 2: livekit.RoomCompositeEgressRequest.segments:type_name -> livekit.SegmentedFileOutput
 	7,   // 3: livekit.RoomCompositeEgressRequest.preset:type_name -> livekit.EncodingOptionsPreset
-	44,  // 4: livekit.RoomCompositeEgressRequest.advanced:type_name -> livekit.EncodingOptions
-	39,  // 5: livekit.RoomCompositeEgressRequest.file_outputs:type_name -> livekit.EncodedFileOutput
-	40,  // 6: livekit.RoomCompositeEgressRequest.stream_outputs:type_name -> livekit.StreamOutput
-	41,  // 7: livekit.RoomCompositeEgressRequest.segment_outputs:type_name -> livekit.SegmentedFileOutput
-	42,  // 8: livekit.RoomCompositeEgressRequest.image_outputs:type_name -> livekit.ImageOutput
+	46,  // 4: livekit.RoomCompositeEgressRequest.advanced:type_name -> livekit.EncodingOptions
+	41,  // 5: livekit.RoomCompositeEgressRequest.file_outputs:type_name -> livekit.EncodedFileOutput
+	42,  // 6: livekit.RoomCompositeEgressRequest.stream_outputs:type_name -> livekit.StreamOutput
+	43,  // 7: livekit.RoomCompositeEgressRequest.segment_outputs:type_name -> livekit.SegmentedFileOutput
+	44,  // 8: livekit.RoomCompositeEgressRequest.image_outputs:type_name -> livekit.ImageOutput
 	11,  // 9: livekit.RoomCompositeEgressRequest.audio_mixing:type_name -> livekit.AudioMixing
-	57,  // 10: livekit.RoomCompositeEgressRequest.webhooks:type_name -> livekit.WebhookConfig
+	59,  // 10: livekit.RoomCompositeEgressRequest.webhooks:type_name -> livekit.WebhookConfig
 	7,   // 11: livekit.ParticipantEgressRequest.preset:type_name -> livekit.EncodingOptionsPreset
-	44,  // 12: livekit.ParticipantEgressRequest.advanced:type_name -> livekit.EncodingOptions
-	39,  // 13: livekit.ParticipantEgressRequest.file_outputs:type_name -> livekit.EncodedFileOutput
-	40,  // 14: livekit.ParticipantEgressRequest.stream_outputs:type_name -> livekit.StreamOutput
-	41,  // 15: livekit.ParticipantEgressRequest.segment_outputs:type_name -> livekit.SegmentedFileOutput
-	42,  // 16: livekit.ParticipantEgressRequest.image_outputs:type_name -> livekit.ImageOutput
-	57,  // 17: livekit.ParticipantEgressRequest.webhooks:type_name -> livekit.WebhookConfig
-	39,  // 18: livekit.TrackCompositeEgressRequest.file:type_name -> livekit.EncodedFileOutput
-	40,  // 19: livekit.TrackCompositeEgressRequest.stream:type_name -> livekit.StreamOutput
-	41,  // 20: livekit.TrackCompositeEgressRequest.segments:type_name -> livekit.SegmentedFileOutput
+	46,  // 12: livekit.ParticipantEgressRequest.advanced:type_name -> livekit.EncodingOptions
+	41,  // 13: livekit.ParticipantEgressRequest.file_outputs:type_name -> livekit.EncodedFileOutput
+	42,  // 14: livekit.ParticipantEgressRequest.stream_outputs:type_name -> livekit.StreamOutput
+	43,  // 15: livekit.ParticipantEgressRequest.segment_outputs:type_name -> livekit.SegmentedFileOutput
+	44,  // 16: livekit.ParticipantEgressRequest.image_outputs:type_name -> livekit.ImageOutput
+	59,  // 17: livekit.ParticipantEgressRequest.webhooks:type_name -> livekit.WebhookConfig
+	41,  // 18: livekit.TrackCompositeEgressRequest.file:type_name -> livekit.EncodedFileOutput
+	42,  // 19: livekit.TrackCompositeEgressRequest.stream:type_name -> livekit.StreamOutput
+	43,  // 20: livekit.TrackCompositeEgressRequest.segments:type_name -> livekit.SegmentedFileOutput
 	7,   // 21: livekit.TrackCompositeEgressRequest.preset:type_name -> livekit.EncodingOptionsPreset
-	44,  // 22: livekit.TrackCompositeEgressRequest.advanced:type_name -> livekit.EncodingOptions
-	39,  // 23: livekit.TrackCompositeEgressRequest.file_outputs:type_name -> livekit.EncodedFileOutput
-	40,  // 24: livekit.TrackCompositeEgressRequest.stream_outputs:type_name -> livekit.StreamOutput
-	41,  // 25: livekit.TrackCompositeEgressRequest.segment_outputs:type_name -> livekit.SegmentedFileOutput
-	42,  // 26: livekit.TrackCompositeEgressRequest.image_outputs:type_name -> livekit.ImageOutput
-	57,  // 27: livekit.TrackCompositeEgressRequest.webhooks:type_name -> livekit.WebhookConfig
+	46,  // 22: livekit.TrackCompositeEgressRequest.advanced:type_name -> livekit.EncodingOptions
+	41,  // 23: livekit.TrackCompositeEgressRequest.file_outputs:type_name -> livekit.EncodedFileOutput
+	42,  // 24: livekit.TrackCompositeEgressRequest.stream_outputs:type_name -> livekit.StreamOutput
+	43,  // 25: livekit.TrackCompositeEgressRequest.segment_outputs:type_name -> livekit.SegmentedFileOutput
+	44,  // 26: livekit.TrackCompositeEgressRequest.image_outputs:type_name -> livekit.ImageOutput
+	59,  // 27: livekit.TrackCompositeEgressRequest.webhooks:type_name -> livekit.WebhookConfig
 	27,  // 28: livekit.TrackEgressRequest.file:type_name -> livekit.DirectFileOutput
-	57,  // 29: livekit.TrackEgressRequest.webhooks:type_name -> livekit.WebhookConfig
-	43,  // 30: livekit.DirectFileOutput.s3:type_name -> livekit.S3Upload
+	59,  // 29: livekit.TrackEgressRequest.webhooks:type_name -> livekit.WebhookConfig
+	45,  // 30: livekit.DirectFileOutput.s3:type_name -> livekit.S3Upload
 	17,  // 31: livekit.DirectFileOutput.gcp:type_name -> livekit.GCPUpload
 	15,  // 32: livekit.DirectFileOutput.azure:type_name -> livekit.AzureBlobUpload
 	14,  // 33: livekit.DirectFileOutput.aliOSS:type_name -> livekit.AliOSSUpload
 	7,   // 34: livekit.AutoParticipantEgress.preset:type_name -> livekit.EncodingOptionsPreset
-	44,  // 35: livekit.AutoParticipantEgress.advanced:type_name -> livekit.EncodingOptions
-	39,  // 36: livekit.AutoParticipantEgress.file_outputs:type_name -> livekit.EncodedFileOutput
-	41,  // 37: livekit.AutoParticipantEgress.segment_outputs:type_name -> livekit.SegmentedFileOutput
-	43,  // 38: livekit.AutoTrackEgress.s3:type_name -> livekit.S3Upload
+	46,  // 35: livekit.AutoParticipantEgress.advanced:type_name -> livekit.EncodingOptions
+	41,  // 36: livekit.AutoParticipantEgress.file_outputs:type_name -> livekit.EncodedFileOutput
+	43,  // 37: livekit.AutoParticipantEgress.segment_outputs:type_name -> livekit.SegmentedFileOutput
+	45,  // 38: livekit.AutoTrackEgress.s3:type_name -> livekit.S3Upload
 	17,  // 39: livekit.AutoTrackEgress.gcp:type_name -> livekit.GCPUpload
 	15,  // 40: livekit.AutoTrackEgress.azure:type_name -> livekit.AzureBlobUpload
 	14,  // 41: livekit.AutoTrackEgress.aliOSS:type_name -> livekit.AliOSSUpload
-	31,  // 42: livekit.StartEgressRequest.template:type_name -> livekit.TemplateSource
-	22,  // 43: livekit.StartEgressRequest.web:type_name -> livekit.WebSource
-	32,  // 44: livekit.StartEgressRequest.media:type_name -> livekit.MediaSource
-	7,   // 45: livekit.StartEgressRequest.preset:type_name -> livekit.EncodingOptionsPreset
-	44,  // 46: livekit.StartEgressRequest.advanced:type_name -> livekit.EncodingOptions
-	36,  // 47: livekit.StartEgressRequest.outputs:type_name -> livekit.Output
-	38,  // 48: livekit.StartEgressRequest.storage:type_name -> livekit.StorageConfig
-	57,  // 49: livekit.StartEgressRequest.webhooks:type_name -> livekit.WebhookConfig
-	33,  // 50: livekit.MediaSource.participant_video:type_name -> livekit.ParticipantVideo
-	20,  // 51: livekit.MediaSource.videos:type_name -> livekit.VideoConfig
-	34,  // 52: livekit.MediaSource.audio:type_name -> livekit.AudioConfig
-	16,  // 53: livekit.MediaSource.data:type_name -> livekit.DataConfig
-	35,  // 54: livekit.AudioConfig.routes:type_name -> livekit.AudioRoute
-	58,  // 55: livekit.AudioRoute.participant_kind:type_name -> livekit.ParticipantInfo.Kind
-	10,  // 56: livekit.AudioRoute.channel:type_name -> livekit.AudioChannel
-	37,  // 57: livekit.Output.file:type_name -> livekit.FileOutput
-	40,  // 58: livekit.Output.stream:type_name -> livekit.StreamOutput
-	41,  // 59: livekit.Output.segments:type_name -> livekit.SegmentedFileOutput
-	42,  // 60: livekit.Output.images:type_name -> livekit.ImageOutput
-	38,  // 61: livekit.Output.storage:type_name -> livekit.StorageConfig
-	1,   // 62: livekit.FileOutput.file_type:type_name -> livekit.EncodedFileType
-	43,  // 63: livekit.StorageConfig.s3:type_name -> livekit.S3Upload
-	17,  // 64: livekit.StorageConfig.gcp:type_name -> livekit.GCPUpload
-	15,  // 65: livekit.StorageConfig.azure:type_name -> livekit.AzureBlobUpload
-	14,  // 66: livekit.StorageConfig.aliOSS:type_name -> livekit.AliOSSUpload
-	1,   // 67: livekit.EncodedFileOutput.file_type:type_name -> livekit.EncodedFileType
-	43,  // 68: livekit.EncodedFileOutput.s3:type_name -> livekit.S3Upload
-	17,  // 69: livekit.EncodedFileOutput.gcp:type_name -> livekit.GCPUpload
-	15,  // 70: livekit.EncodedFileOutput.azure:type_name -> livekit.AzureBlobUpload
-	14,  // 71: livekit.EncodedFileOutput.aliOSS:type_name -> livekit.AliOSSUpload
-	2,   // 72: livekit.StreamOutput.protocol:type_name -> livekit.StreamProtocol
-	19,  // 73: livekit.StreamOutput.destinations:type_name -> livekit.StreamDestination
-	3,   // 74: livekit.SegmentedFileOutput.protocol:type_name -> livekit.SegmentedFileProtocol
-	43,  // 75: livekit.SegmentedFileOutput.s3:type_name -> livekit.S3Upload
-	17,  // 76: livekit.SegmentedFileOutput.gcp:type_name -> livekit.GCPUpload
-	15,  // 77: livekit.SegmentedFileOutput.azure:type_name -> livekit.AzureBlobUpload
-	14,  // 78: livekit.SegmentedFileOutput.aliOSS:type_name -> livekit.AliOSSUpload
-	4,   // 79: livekit.SegmentedFileOutput.filename_suffix:type_name -> livekit.SegmentedFileSuffix
-	5,   // 80: livekit.ImageOutput.filename_suffix:type_name -> livekit.ImageFileSuffix
-	6,   // 81: livekit.ImageOutput.image_codec:type_name -> livekit.ImageCodec
-	43,  // 82: livekit.ImageOutput.s3:type_name -> livekit.S3Upload
-	17,  // 83: livekit.ImageOutput.gcp:type_name -> livekit.GCPUpload
-	15,  // 84: livekit.ImageOutput.azure:type_name -> livekit.AzureBlobUpload
-	14,  // 85: livekit.ImageOutput.aliOSS:type_name -> livekit.AliOSSUpload
-	56,  // 86: livekit.S3Upload.metadata:type_name -> livekit.S3Upload.MetadataEntry
-	18,  // 87: livekit.S3Upload.proxy:type_name -> livekit.ProxyConfig
-	8,   // 88: livekit.EncodingOptions.audio_codec:type_name -> livekit.AudioCodec
-	9,   // 89: livekit.EncodingOptions.video_codec:type_name -> livekit.VideoCodec
-	19,  // 90: livekit.UpdateStreamRequest.add_destinations:type_name -> livekit.StreamDestination
-	59,  // 91: livekit.ListEgressRequest.page_token:type_name -> livekit.TokenPagination
-	50,  // 92: livekit.ListEgressResponse.items:type_name -> livekit.EgressInfo
-	59,  // 93: livekit.ListEgressResponse.next_page_token:type_name -> livekit.TokenPagination
-	0,   // 94: livekit.EgressInfo.status:type_name -> livekit.EgressStatus
-	23,  // 95: livekit.EgressInfo.room_composite:type_name -> livekit.RoomCompositeEgressRequest
-	25,  // 96: livekit.EgressInfo.track_composite:type_name -> livekit.TrackCompositeEgressRequest
-	26,  // 97: livekit.EgressInfo.track:type_name -> livekit.TrackEgressRequest
-	24,  // 98: livekit.EgressInfo.participant:type_name -> livekit.ParticipantEgressRequest
-	30,  // 99: livekit.EgressInfo.egress:type_name -> livekit.StartEgressRequest
-	53,  // 100: livekit.EgressInfo.stream:type_name -> livekit.StreamInfoList
-	51,  // 101: livekit.EgressInfo.file:type_name -> livekit.FileInfo
-	54,  // 102: livekit.EgressInfo.segments:type_name -> livekit.SegmentsInfo
-	52,  // 103: livekit.EgressInfo.stream_results:type_name -> livekit.StreamInfo
-	51,  // 104: livekit.EgressInfo.file_results:type_name -> livekit.FileInfo
-	54,  // 105: livekit.EgressInfo.segment_results:type_name -> livekit.SegmentsInfo
-	55,  // 106: livekit.EgressInfo.image_results:type_name -> livekit.ImagesInfo
-	12,  // 107: livekit.EgressInfo.source_type:type_name -> livekit.EgressSourceType
-	13,  // 108: livekit.StreamInfo.status:type_name -> livekit.StreamInfo.Status
-	52,  // 109: livekit.StreamInfoList.info:type_name -> livekit.StreamInfo
-	110, // [110:110] is the sub-list for method output_type
-	110, // [110:110] is the sub-list for method input_type
-	110, // [110:110] is the sub-list for extension type_name
-	110, // [110:110] is the sub-list for extension extendee
-	0,   // [0:110] is the sub-list for field type_name
+	7,   // 42: livekit.ParticipantEgressConfig.preset:type_name -> livekit.EncodingOptionsPreset
+	46,  // 43: livekit.ParticipantEgressConfig.advanced:type_name -> livekit.EncodingOptions
+	38,  // 44: livekit.ParticipantEgressConfig.outputs:type_name -> livekit.Output
+	40,  // 45: livekit.ParticipantEgressConfig.storage:type_name -> livekit.StorageConfig
+	59,  // 46: livekit.ParticipantEgressConfig.webhooks:type_name -> livekit.WebhookConfig
+	7,   // 47: livekit.TrackEgressConfig.preset:type_name -> livekit.EncodingOptionsPreset
+	46,  // 48: livekit.TrackEgressConfig.advanced:type_name -> livekit.EncodingOptions
+	38,  // 49: livekit.TrackEgressConfig.outputs:type_name -> livekit.Output
+	40,  // 50: livekit.TrackEgressConfig.storage:type_name -> livekit.StorageConfig
+	59,  // 51: livekit.TrackEgressConfig.webhooks:type_name -> livekit.WebhookConfig
+	33,  // 52: livekit.StartEgressRequest.template:type_name -> livekit.TemplateSource
+	22,  // 53: livekit.StartEgressRequest.web:type_name -> livekit.WebSource
+	34,  // 54: livekit.StartEgressRequest.media:type_name -> livekit.MediaSource
+	7,   // 55: livekit.StartEgressRequest.preset:type_name -> livekit.EncodingOptionsPreset
+	46,  // 56: livekit.StartEgressRequest.advanced:type_name -> livekit.EncodingOptions
+	38,  // 57: livekit.StartEgressRequest.outputs:type_name -> livekit.Output
+	40,  // 58: livekit.StartEgressRequest.storage:type_name -> livekit.StorageConfig
+	59,  // 59: livekit.StartEgressRequest.webhooks:type_name -> livekit.WebhookConfig
+	35,  // 60: livekit.MediaSource.participant_video:type_name -> livekit.ParticipantVideo
+	20,  // 61: livekit.MediaSource.videos:type_name -> livekit.VideoConfig
+	36,  // 62: livekit.MediaSource.audio:type_name -> livekit.AudioConfig
+	16,  // 63: livekit.MediaSource.data:type_name -> livekit.DataConfig
+	37,  // 64: livekit.AudioConfig.routes:type_name -> livekit.AudioRoute
+	60,  // 65: livekit.AudioRoute.participant_kind:type_name -> livekit.ParticipantInfo.Kind
+	10,  // 66: livekit.AudioRoute.channel:type_name -> livekit.AudioChannel
+	39,  // 67: livekit.Output.file:type_name -> livekit.FileOutput
+	42,  // 68: livekit.Output.stream:type_name -> livekit.StreamOutput
+	43,  // 69: livekit.Output.segments:type_name -> livekit.SegmentedFileOutput
+	44,  // 70: livekit.Output.images:type_name -> livekit.ImageOutput
+	40,  // 71: livekit.Output.storage:type_name -> livekit.StorageConfig
+	1,   // 72: livekit.FileOutput.file_type:type_name -> livekit.EncodedFileType
+	45,  // 73: livekit.StorageConfig.s3:type_name -> livekit.S3Upload
+	17,  // 74: livekit.StorageConfig.gcp:type_name -> livekit.GCPUpload
+	15,  // 75: livekit.StorageConfig.azure:type_name -> livekit.AzureBlobUpload
+	14,  // 76: livekit.StorageConfig.aliOSS:type_name -> livekit.AliOSSUpload
+	1,   // 77: livekit.EncodedFileOutput.file_type:type_name -> livekit.EncodedFileType
+	45,  // 78: livekit.EncodedFileOutput.s3:type_name -> livekit.S3Upload
+	17,  // 79: livekit.EncodedFileOutput.gcp:type_name -> livekit.GCPUpload
+	15,  // 80: livekit.EncodedFileOutput.azure:type_name -> livekit.AzureBlobUpload
+	14,  // 81: livekit.EncodedFileOutput.aliOSS:type_name -> livekit.AliOSSUpload
+	2,   // 82: livekit.StreamOutput.protocol:type_name -> livekit.StreamProtocol
+	19,  // 83: livekit.StreamOutput.destinations:type_name -> livekit.StreamDestination
+	3,   // 84: livekit.SegmentedFileOutput.protocol:type_name -> livekit.SegmentedFileProtocol
+	45,  // 85: livekit.SegmentedFileOutput.s3:type_name -> livekit.S3Upload
+	17,  // 86: livekit.SegmentedFileOutput.gcp:type_name -> livekit.GCPUpload
+	15,  // 87: livekit.SegmentedFileOutput.azure:type_name -> livekit.AzureBlobUpload
+	14,  // 88: livekit.SegmentedFileOutput.aliOSS:type_name -> livekit.AliOSSUpload
+	4,   // 89: livekit.SegmentedFileOutput.filename_suffix:type_name -> livekit.SegmentedFileSuffix
+	5,   // 90: livekit.ImageOutput.filename_suffix:type_name -> livekit.ImageFileSuffix
+	6,   // 91: livekit.ImageOutput.image_codec:type_name -> livekit.ImageCodec
+	45,  // 92: livekit.ImageOutput.s3:type_name -> livekit.S3Upload
+	17,  // 93: livekit.ImageOutput.gcp:type_name -> livekit.GCPUpload
+	15,  // 94: livekit.ImageOutput.azure:type_name -> livekit.AzureBlobUpload
+	14,  // 95: livekit.ImageOutput.aliOSS:type_name -> livekit.AliOSSUpload
+	58,  // 96: livekit.S3Upload.metadata:type_name -> livekit.S3Upload.MetadataEntry
+	18,  // 97: livekit.S3Upload.proxy:type_name -> livekit.ProxyConfig
+	8,   // 98: livekit.EncodingOptions.audio_codec:type_name -> livekit.AudioCodec
+	9,   // 99: livekit.EncodingOptions.video_codec:type_name -> livekit.VideoCodec
+	19,  // 100: livekit.UpdateStreamRequest.add_destinations:type_name -> livekit.StreamDestination
+	61,  // 101: livekit.ListEgressRequest.page_token:type_name -> livekit.TokenPagination
+	52,  // 102: livekit.ListEgressResponse.items:type_name -> livekit.EgressInfo
+	61,  // 103: livekit.ListEgressResponse.next_page_token:type_name -> livekit.TokenPagination
+	0,   // 104: livekit.EgressInfo.status:type_name -> livekit.EgressStatus
+	23,  // 105: livekit.EgressInfo.room_composite:type_name -> livekit.RoomCompositeEgressRequest
+	25,  // 106: livekit.EgressInfo.track_composite:type_name -> livekit.TrackCompositeEgressRequest
+	26,  // 107: livekit.EgressInfo.track:type_name -> livekit.TrackEgressRequest
+	24,  // 108: livekit.EgressInfo.participant:type_name -> livekit.ParticipantEgressRequest
+	32,  // 109: livekit.EgressInfo.egress:type_name -> livekit.StartEgressRequest
+	55,  // 110: livekit.EgressInfo.stream:type_name -> livekit.StreamInfoList
+	53,  // 111: livekit.EgressInfo.file:type_name -> livekit.FileInfo
+	56,  // 112: livekit.EgressInfo.segments:type_name -> livekit.SegmentsInfo
+	54,  // 113: livekit.EgressInfo.stream_results:type_name -> livekit.StreamInfo
+	53,  // 114: livekit.EgressInfo.file_results:type_name -> livekit.FileInfo
+	56,  // 115: livekit.EgressInfo.segment_results:type_name -> livekit.SegmentsInfo
+	57,  // 116: livekit.EgressInfo.image_results:type_name -> livekit.ImagesInfo
+	12,  // 117: livekit.EgressInfo.source_type:type_name -> livekit.EgressSourceType
+	13,  // 118: livekit.StreamInfo.status:type_name -> livekit.StreamInfo.Status
+	54,  // 119: livekit.StreamInfoList.info:type_name -> livekit.StreamInfo
+	120, // [120:120] is the sub-list for method output_type
+	120, // [120:120] is the sub-list for method input_type
+	120, // [120:120] is the sub-list for extension type_name
+	120, // [120:120] is the sub-list for extension extendee
+	0,   // [0:120] is the sub-list for field type_name
 }
 
 func init() { file_livekit_livekit_egress_proto_init() }
@@ -5516,53 +5774,61 @@ func file_livekit_livekit_egress_proto_init() {
 		(*AutoTrackEgress_AliOSS)(nil),
 	}
 	file_livekit_livekit_egress_proto_msgTypes[16].OneofWrappers = []any{
+		(*ParticipantEgressConfig_Preset)(nil),
+		(*ParticipantEgressConfig_Advanced)(nil),
+	}
+	file_livekit_livekit_egress_proto_msgTypes[17].OneofWrappers = []any{
+		(*TrackEgressConfig_Preset)(nil),
+		(*TrackEgressConfig_Advanced)(nil),
+	}
+	file_livekit_livekit_egress_proto_msgTypes[18].OneofWrappers = []any{
 		(*StartEgressRequest_Template)(nil),
 		(*StartEgressRequest_Web)(nil),
 		(*StartEgressRequest_Media)(nil),
 		(*StartEgressRequest_Preset)(nil),
 		(*StartEgressRequest_Advanced)(nil),
 	}
-	file_livekit_livekit_egress_proto_msgTypes[18].OneofWrappers = []any{
+	file_livekit_livekit_egress_proto_msgTypes[20].OneofWrappers = []any{
 		(*MediaSource_VideoTrackId)(nil),
 		(*MediaSource_ParticipantVideo)(nil),
 		(*MediaSource_Videos)(nil),
 	}
-	file_livekit_livekit_egress_proto_msgTypes[21].OneofWrappers = []any{
+	file_livekit_livekit_egress_proto_msgTypes[23].OneofWrappers = []any{
 		(*AudioRoute_TrackId)(nil),
 		(*AudioRoute_ParticipantIdentity)(nil),
 		(*AudioRoute_ParticipantKind)(nil),
 	}
-	file_livekit_livekit_egress_proto_msgTypes[22].OneofWrappers = []any{
+	file_livekit_livekit_egress_proto_msgTypes[24].OneofWrappers = []any{
 		(*Output_File)(nil),
 		(*Output_Stream)(nil),
 		(*Output_Segments)(nil),
 		(*Output_Images)(nil),
 	}
-	file_livekit_livekit_egress_proto_msgTypes[24].OneofWrappers = []any{
+	file_livekit_livekit_egress_proto_msgTypes[26].OneofWrappers = []any{
 		(*StorageConfig_S3)(nil),
 		(*StorageConfig_Gcp)(nil),
 		(*StorageConfig_Azure)(nil),
 		(*StorageConfig_AliOSS)(nil),
 	}
-	file_livekit_livekit_egress_proto_msgTypes[25].OneofWrappers = []any{
+	file_livekit_livekit_egress_proto_msgTypes[27].OneofWrappers = []any{
 		(*EncodedFileOutput_S3)(nil),
 		(*EncodedFileOutput_Gcp)(nil),
 		(*EncodedFileOutput_Azure)(nil),
 		(*EncodedFileOutput_AliOSS)(nil),
 	}
-	file_livekit_livekit_egress_proto_msgTypes[27].OneofWrappers = []any{
+	file_livekit_livekit_egress_proto_msgTypes[29].OneofWrappers = []any{
 		(*SegmentedFileOutput_S3)(nil),
 		(*SegmentedFileOutput_Gcp)(nil),
 		(*SegmentedFileOutput_Azure)(nil),
 		(*SegmentedFileOutput_AliOSS)(nil),
 	}
-	file_livekit_livekit_egress_proto_msgTypes[28].OneofWrappers = []any{
+	file_livekit_livekit_egress_proto_msgTypes[30].OneofWrappers = []any{
 		(*ImageOutput_S3)(nil),
 		(*ImageOutput_Gcp)(nil),
 		(*ImageOutput_Azure)(nil),
 		(*ImageOutput_AliOSS)(nil),
 	}
-	file_livekit_livekit_egress_proto_msgTypes[36].OneofWrappers = []any{
+	file_livekit_livekit_egress_proto_msgTypes[38].OneofWrappers = []any{
 		(*EgressInfo_RoomComposite)(nil),
 		(*EgressInfo_TrackComposite)(nil),
 		(*EgressInfo_Track)(nil),
@@ -5578,7 +5844,7 @@ func file_livekit_livekit_egress_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_livekit_livekit_egress_proto_rawDesc), len(file_livekit_livekit_egress_proto_rawDesc)),
 			NumEnums:      14,
-			NumMessages:   43,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -174,12 +174,16 @@ func (x *CreateRoomRequest) GetTags() map[string]string {
 
 // Recordings that start automatically with a room.
 type RoomEgress struct {
-	state         protoimpl.MessageState      `protogen:"open.v1"`
-	Room          *RoomCompositeEgressRequest `protobuf:"bytes,1,opt,name=room,proto3" json:"room,omitempty"`
-	Tracks        *AutoTrackEgress            `protobuf:"bytes,2,opt,name=tracks,proto3" json:"tracks,omitempty"`
-	Participant   *AutoParticipantEgress      `protobuf:"bytes,3,opt,name=participant,proto3" json:"participant,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state       protoimpl.MessageState      `protogen:"open.v1"`
+	Room        *RoomCompositeEgressRequest `protobuf:"bytes,1,opt,name=room,proto3" json:"room,omitempty"`
+	Tracks      *AutoTrackEgress            `protobuf:"bytes,2,opt,name=tracks,proto3" json:"tracks,omitempty"`
+	Participant *AutoParticipantEgress      `protobuf:"bytes,3,opt,name=participant,proto3" json:"participant,omitempty"`
+	// Newer clients send these instead of the fields above.
+	RoomEgress        *StartEgressRequest      `protobuf:"bytes,4,opt,name=room_egress,json=roomEgress,proto3" json:"room_egress,omitempty"`
+	ParticipantEgress *ParticipantEgressConfig `protobuf:"bytes,5,opt,name=participant_egress,json=participantEgress,proto3" json:"participant_egress,omitempty"`
+	TrackEgress       *TrackEgressConfig       `protobuf:"bytes,6,opt,name=track_egress,json=trackEgress,proto3" json:"track_egress,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *RoomEgress) Reset() {
@@ -229,6 +233,27 @@ func (x *RoomEgress) GetTracks() *AutoTrackEgress {
 func (x *RoomEgress) GetParticipant() *AutoParticipantEgress {
 	if x != nil {
 		return x.Participant
+	}
+	return nil
+}
+
+func (x *RoomEgress) GetRoomEgress() *StartEgressRequest {
+	if x != nil {
+		return x.RoomEgress
+	}
+	return nil
+}
+
+func (x *RoomEgress) GetParticipantEgress() *ParticipantEgressConfig {
+	if x != nil {
+		return x.ParticipantEgress
+	}
+	return nil
+}
+
+func (x *RoomEgress) GetTrackEgress() *TrackEgressConfig {
+	if x != nil {
+		return x.TrackEgress
 	}
 	return nil
 }
@@ -1590,12 +1615,16 @@ const file_livekit_livekit_room_proto_rawDesc = "" +
 	"\x04tags\x18\x0f \x03(\v2$.livekit.CreateRoomRequest.TagsEntryR\x04tags\x1a7\n" +
 	"\tTagsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb9\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x87\x03\n" +
 	"\n" +
 	"RoomEgress\x127\n" +
 	"\x04room\x18\x01 \x01(\v2#.livekit.RoomCompositeEgressRequestR\x04room\x120\n" +
 	"\x06tracks\x18\x02 \x01(\v2\x18.livekit.AutoTrackEgressR\x06tracks\x12@\n" +
-	"\vparticipant\x18\x03 \x01(\v2\x1e.livekit.AutoParticipantEgressR\vparticipant\"G\n" +
+	"\vparticipant\x18\x03 \x01(\v2\x1e.livekit.AutoParticipantEgressR\vparticipant\x12<\n" +
+	"\vroom_egress\x18\x04 \x01(\v2\x1b.livekit.StartEgressRequestR\n" +
+	"roomEgress\x12O\n" +
+	"\x12participant_egress\x18\x05 \x01(\v2 .livekit.ParticipantEgressConfigR\x11participantEgress\x12=\n" +
+	"\ftrack_egress\x18\x06 \x01(\v2\x1a.livekit.TrackEgressConfigR\vtrackEgress\"G\n" +
 	"\tRoomAgent\x12:\n" +
 	"\n" +
 	"dispatches\x18\x01 \x03(\v2\x1a.livekit.RoomAgentDispatchR\n" +
@@ -1742,12 +1771,15 @@ var file_livekit_livekit_room_proto_goTypes = []any{
 	(*RoomCompositeEgressRequest)(nil),  // 30: livekit.RoomCompositeEgressRequest
 	(*AutoTrackEgress)(nil),             // 31: livekit.AutoTrackEgress
 	(*AutoParticipantEgress)(nil),       // 32: livekit.AutoParticipantEgress
-	(*Room)(nil),                        // 33: livekit.Room
-	(*ParticipantInfo)(nil),             // 34: livekit.ParticipantInfo
-	(*TrackInfo)(nil),                   // 35: livekit.TrackInfo
-	(*ParticipantPermission)(nil),       // 36: livekit.ParticipantPermission
-	(*ParticipantTracks)(nil),           // 37: livekit.ParticipantTracks
-	(DataPacket_Kind)(0),                // 38: livekit.DataPacket.Kind
+	(*StartEgressRequest)(nil),          // 33: livekit.StartEgressRequest
+	(*ParticipantEgressConfig)(nil),     // 34: livekit.ParticipantEgressConfig
+	(*TrackEgressConfig)(nil),           // 35: livekit.TrackEgressConfig
+	(*Room)(nil),                        // 36: livekit.Room
+	(*ParticipantInfo)(nil),             // 37: livekit.ParticipantInfo
+	(*TrackInfo)(nil),                   // 38: livekit.TrackInfo
+	(*ParticipantPermission)(nil),       // 39: livekit.ParticipantPermission
+	(*ParticipantTracks)(nil),           // 40: livekit.ParticipantTracks
+	(DataPacket_Kind)(0),                // 41: livekit.DataPacket.Kind
 }
 var file_livekit_livekit_room_proto_depIdxs = []int32{
 	1,  // 0: livekit.CreateRoomRequest.egress:type_name -> livekit.RoomEgress
@@ -1756,22 +1788,25 @@ var file_livekit_livekit_room_proto_depIdxs = []int32{
 	30, // 3: livekit.RoomEgress.room:type_name -> livekit.RoomCompositeEgressRequest
 	31, // 4: livekit.RoomEgress.tracks:type_name -> livekit.AutoTrackEgress
 	32, // 5: livekit.RoomEgress.participant:type_name -> livekit.AutoParticipantEgress
-	29, // 6: livekit.RoomAgent.dispatches:type_name -> livekit.RoomAgentDispatch
-	1,  // 7: livekit.RoomConfiguration.egress:type_name -> livekit.RoomEgress
-	29, // 8: livekit.RoomConfiguration.agents:type_name -> livekit.RoomAgentDispatch
-	27, // 9: livekit.RoomConfiguration.tags:type_name -> livekit.RoomConfiguration.TagsEntry
-	33, // 10: livekit.ListRoomsResponse.rooms:type_name -> livekit.Room
-	34, // 11: livekit.ListParticipantsResponse.participants:type_name -> livekit.ParticipantInfo
-	35, // 12: livekit.MuteRoomTrackResponse.track:type_name -> livekit.TrackInfo
-	36, // 13: livekit.UpdateParticipantRequest.permission:type_name -> livekit.ParticipantPermission
-	28, // 14: livekit.UpdateParticipantRequest.attributes:type_name -> livekit.UpdateParticipantRequest.AttributesEntry
-	37, // 15: livekit.UpdateSubscriptionsRequest.participant_tracks:type_name -> livekit.ParticipantTracks
-	38, // 16: livekit.SendDataRequest.kind:type_name -> livekit.DataPacket.Kind
-	17, // [17:17] is the sub-list for method output_type
-	17, // [17:17] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	33, // 6: livekit.RoomEgress.room_egress:type_name -> livekit.StartEgressRequest
+	34, // 7: livekit.RoomEgress.participant_egress:type_name -> livekit.ParticipantEgressConfig
+	35, // 8: livekit.RoomEgress.track_egress:type_name -> livekit.TrackEgressConfig
+	29, // 9: livekit.RoomAgent.dispatches:type_name -> livekit.RoomAgentDispatch
+	1,  // 10: livekit.RoomConfiguration.egress:type_name -> livekit.RoomEgress
+	29, // 11: livekit.RoomConfiguration.agents:type_name -> livekit.RoomAgentDispatch
+	27, // 12: livekit.RoomConfiguration.tags:type_name -> livekit.RoomConfiguration.TagsEntry
+	36, // 13: livekit.ListRoomsResponse.rooms:type_name -> livekit.Room
+	37, // 14: livekit.ListParticipantsResponse.participants:type_name -> livekit.ParticipantInfo
+	38, // 15: livekit.MuteRoomTrackResponse.track:type_name -> livekit.TrackInfo
+	39, // 16: livekit.UpdateParticipantRequest.permission:type_name -> livekit.ParticipantPermission
+	28, // 17: livekit.UpdateParticipantRequest.attributes:type_name -> livekit.UpdateParticipantRequest.AttributesEntry
+	40, // 18: livekit.UpdateSubscriptionsRequest.participant_tracks:type_name -> livekit.ParticipantTracks
+	41, // 19: livekit.SendDataRequest.kind:type_name -> livekit.DataPacket.Kind
+	20, // [20:20] is the sub-list for method output_type
+	20, // [20:20] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_livekit_livekit_room_proto_init() }

@@ -57,6 +57,10 @@ type Recording struct {
 	// Unix time until which media was expected, if the recording's node failed before that. Otherwise 0.
 	ExpectedEndNs int64            `protobuf:"varint,20,opt,name=expected_end_ns,json=expectedEndNs,proto3" json:"expected_end_ns,omitempty"`
 	Files         []*RecordingFile `protobuf:"bytes,21,rep,name=files,proto3" json:"files,omitempty"` // those that were stored when the recording ended
+	// The nodes whose disks had chunks that the bucket accepts but lacked, when they last wrote this record. Unlike only_on,
+	// this does not keep another node from continuing the file.
+	Lagging       []string `protobuf:"bytes,22,rep,name=lagging,proto3" json:"lagging,omitempty"`
+	FailedBuilds  uint32   `protobuf:"varint,23,opt,name=failed_builds,json=failedBuilds,proto3" json:"failed_builds,omitempty"` // attempts to store the file that have failed while their node kept running
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -238,6 +242,20 @@ func (x *Recording) GetFiles() []*RecordingFile {
 	return nil
 }
 
+func (x *Recording) GetLagging() []string {
+	if x != nil {
+		return x.Lagging
+	}
+	return nil
+}
+
+func (x *Recording) GetFailedBuilds() uint32 {
+	if x != nil {
+		return x.FailedBuilds
+	}
+	return 0
+}
+
 // A finished file of a recording, and what it holds.
 type RecordingFile struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -375,6 +393,7 @@ type RecordingOrder struct {
 	// The stream URLs, which replace those of the request if other_streams is set.
 	Streams       []string `protobuf:"bytes,4,rep,name=streams,proto3" json:"streams,omitempty"`
 	OtherStreams  bool     `protobuf:"varint,5,opt,name=other_streams,json=otherStreams,proto3" json:"other_streams,omitempty"`
+	Revoked       bool     `protobuf:"varint,6,opt,name=revoked,proto3" json:"revoked,omitempty"` // set with stop if the request that started the recording has failed, so that it must store no file
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -444,11 +463,18 @@ func (x *RecordingOrder) GetOtherStreams() bool {
 	return false
 }
 
+func (x *RecordingOrder) GetRevoked() bool {
+	if x != nil {
+		return x.Revoked
+	}
+	return false
+}
+
 var File_mesh_record_proto protoreflect.FileDescriptor
 
 const file_mesh_record_proto_rawDesc = "" +
 	"\n" +
-	"\x11mesh/record.proto\x12\vmaille.mesh\"\x8b\x05\n" +
+	"\x11mesh/record.proto\x12\vmaille.mesh\"\xca\x05\n" +
 	"\tRecording\x12\x12\n" +
 	"\x04info\x18\x01 \x01(\fR\x04info\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1d\n" +
@@ -475,7 +501,9 @@ const file_mesh_record_proto_rawDesc = "" +
 	"\x0eclock_ahead_ns\x18\x12 \x01(\x03R\fclockAheadNs\x12\x15\n" +
 	"\x06cut_ns\x18\x13 \x01(\x03R\x05cutNs\x12&\n" +
 	"\x0fexpected_end_ns\x18\x14 \x01(\x03R\rexpectedEndNs\x120\n" +
-	"\x05files\x18\x15 \x03(\v2\x1a.maille.mesh.RecordingFileR\x05files\"\x99\x03\n" +
+	"\x05files\x18\x15 \x03(\v2\x1a.maille.mesh.RecordingFileR\x05files\x12\x18\n" +
+	"\alagging\x18\x16 \x03(\tR\alagging\x12#\n" +
+	"\rfailed_builds\x18\x17 \x01(\rR\ffailedBuilds\"\x99\x03\n" +
 	"\rRecordingFile\x12\x1a\n" +
 	"\bfilename\x18\x01 \x01(\tR\bfilename\x12\x1a\n" +
 	"\blocation\x18\x02 \x01(\tR\blocation\x12\x12\n" +
@@ -493,13 +521,14 @@ const file_mesh_record_proto_rawDesc = "" +
 	"\brevision\x18\v \x01(\rR\brevision\x1a9\n" +
 	"\vHeldNsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x90\x01\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xaa\x01\n" +
 	"\x0eRecordingOrder\x12\x12\n" +
 	"\x04stop\x18\x01 \x01(\bR\x04stop\x12\x16\n" +
 	"\x06layout\x18\x02 \x01(\tR\x06layout\x12\x13\n" +
 	"\x05at_ns\x18\x03 \x01(\x03R\x04atNs\x12\x18\n" +
 	"\astreams\x18\x04 \x03(\tR\astreams\x12#\n" +
-	"\rother_streams\x18\x05 \x01(\bR\fotherStreamsB\x1aZ\x18maille/proto/mesh;meshpbb\x06proto3"
+	"\rother_streams\x18\x05 \x01(\bR\fotherStreams\x12\x18\n" +
+	"\arevoked\x18\x06 \x01(\bR\arevokedB\x1aZ\x18maille/proto/mesh;meshpbb\x06proto3"
 
 var (
 	file_mesh_record_proto_rawDescOnce sync.Once

@@ -3,7 +3,8 @@
 // Each job that records is a writer, and has its own sequence of chunks. Writers normally follow each other, but they
 // overlap when both sides of a partition record.
 //
-//   - whole.go selects the media of all writers. splice.go chooses between those that have the same track.
+//   - whole.go selects the media of all writers. splice.go chooses between those that have the same track, and
+//     rosters.go combines their participants.
 //   - remainder.go selects the media of one writer that no file holds yet.
 //   - selection.go reads a selection, and finds its gaps. split.go divides it where its video codec changes.
 //   - join.go writes a selection to a file without transcoding it.

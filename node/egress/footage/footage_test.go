@@ -70,7 +70,7 @@ func open(t rapid.TB, c chunks) *Archive {
 	return a
 }
 
-// Whatever the writers' overlap, the whole and the remainders together hold every sample, and no file holds one twice.
+// Whatever the writers' overlap, the whole holds every sample, and none twice.
 func TestNothingIsLeftOut(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c, want := make(chunks), make(map[string]bool)
@@ -86,27 +86,19 @@ func TestNothingIsLeftOut(t *testing.T) {
 			}
 		}
 		a := open(t, c)
-		files := []*Selection{a.Whole(o)}
+		whole := a.Whole(o)
 		for _, w := range a.Writers {
-			held, used := files[0].Held()[w.ID]
-			if !used {
-				held = -1
-			}
-			if left, err := a.Remainder(t.Context(), w, held, o); err != nil || left != nil && !o.Composite {
+			if left, err := a.Remainder(t.Context(), w, whole.Held()[w.ID], o); err != nil || left != nil {
 				t.Fatalf("a remainder of %s: %v", w.ID, err)
-			} else if left != nil {
-				files = append(files, left)
 			}
 		}
-		for _, f := range files {
-			seen, last := make(map[string]bool), time.Duration(0)
-			for s := range f.Samples(t.Context()) {
-				if seen[string(s.Data)] && !o.Composite || s.Time < last-time.Millisecond {
-					t.Fatalf("%s at %v, after %v", s.Data, s.Time, last)
-				}
-				seen[string(s.Data)], last = true, s.Time
-				delete(want, string(s.Data))
+		seen, last := make(map[string]bool), time.Duration(0)
+		for s := range whole.Samples(t.Context()) {
+			if seen[string(s.Data)] || s.Time < last-time.Millisecond {
+				t.Fatalf("%s at %v, after %v", s.Data, s.Time, last)
 			}
+			seen[string(s.Data)], last = true, s.Time
+			delete(want, string(s.Data))
 		}
 		if len(want) > 0 {
 			t.Fatalf("missing: %v", slices.Sorted(maps.Keys(want)))

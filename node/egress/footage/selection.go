@@ -116,18 +116,10 @@ func (s *Selection) renumber(c *file.Chunk) {
 
 // Chunks yields the selected media in order. Each chunk lists all tracks so far.
 func (s *Selection) Chunks(ctx context.Context) iter.Seq[*file.Chunk] {
-	if !s.opts.Composite {
-		return s.rechunk(s.Samples(ctx))
+	if s.opts.Composite && len(s.parts) == 1 {
+		return s.read(ctx, s.parts[0], slices.Values(s.parts[0].chunks), false)
 	}
-	return func(yield func(*file.Chunk) bool) {
-		for _, p := range s.parts {
-			for c := range s.read(ctx, p, slices.Values(p.chunks), false) {
-				if !yield(c) {
-					return
-				}
-			}
-		}
-	}
+	return s.rechunk(s.Samples(ctx))
 }
 
 // Follow is like Chunks, and then yields the named chunks of a writer that is still recording. If the source keeps only
@@ -145,16 +137,17 @@ func (s *Selection) Follow(ctx context.Context, names iter.Seq[string], lossy bo
 
 // Samples yields the selected samples in time order.
 func (s *Selection) Samples(ctx context.Context) iter.Seq[file.Sample] {
-	if s.opts.Composite {
-		return file.Merge(s.Chunks(ctx), file.Late)
-	}
 	var writers []iter.Seq[file.Sample]
 	for _, p := range s.parts {
 		writers = append(writers, file.Merge(s.read(ctx, p, slices.Values(p.chunks), false), file.Late))
 	}
+	track := func(number int) file.Track { return s.tracks[number-1] }
+	if s.opts.Composite {
+		return splice(writers, track, newRosters(s.parts))
+	}
 	return func(yield func(file.Sample) bool) {
 		s.count = 0
-		for sample := range splice(writers, func(track int) file.Track { return s.tracks[track-1] }) {
+		for sample := range splice(writers, track, nil) {
 			s.count++
 			if !yield(sample) {
 				return

@@ -21,9 +21,17 @@ const (
 	switchMargin = 250 * time.Millisecond
 )
 
-// splice merges the samples of writers that recorded the same participant into one audio and one video sequence. Each
-// stays with its writer until another one has a keyframe and continues for longer without a hole.
-func splice(writers []iter.Seq[file.Sample], track func(number int) file.Track) iter.Seq[file.Sample] {
+// splice merges the samples of writers into one sequence for each track of a composite, or else into one audio and one
+// video sequence. Each stays with its writer until another one has a keyframe and continues for longer without a hole.
+// composite is nil for any other recording.
+func splice(writers []iter.Seq[file.Sample], track func(number int) file.Track, composite *rosters) iter.Seq[file.Sample] {
+	lineOf := func(s file.Sample) lineID {
+		t := track(s.Track)
+		if composite != nil || t.Codec == file.Notes {
+			return lineID{t.Video(), t.Number}
+		}
+		return lineID{video: t.Video()}
+	}
 	return func(yield func(file.Sample) bool) {
 		if len(writers) == 1 {
 			writers[0](yield)
@@ -33,28 +41,43 @@ func splice(writers []iter.Seq[file.Sample], track func(number int) file.Track) 
 		for _, samples := range writers {
 			next, stop := iter.Pull(samples)
 			defer stop()
-			queues = append(queues, &queue{next: next, track: track})
+			queues = append(queues, &queue{next: next, lineOf: lineOf})
 		}
-		lines := map[bool]*line{false: {}, true: {}} // by whether it is video
+		lines := make(map[lineID]*line)
 		for q := earliest(queues); q != nil; q = earliest(queues) {
 			s := q.samples[0]
 			q.samples = q.samples[1:]
-			t := track(s.Track)
-			if t.Codec == file.Notes || !lines[t.Video()].accepts(q, s, t.Video()) {
+			if track(s.Track).Codec == file.Notes {
+				if composite != nil && !yield(composite.combine(slices.Index(queues, q), s)) {
+					return
+				}
 				continue
 			}
-			if l := lines[true]; t.Video() && l.writer != nil && l.writer != q && s.Time == l.last {
+			id := lineOf(s)
+			if lines[id] == nil {
+				lines[id] = new(line)
+			}
+			l := lines[id]
+			if !l.accepts(q, s, id) {
+				continue
+			}
+			if id.video && l.writer != nil && l.writer != q && s.Time == l.last {
 				s.Time += time.Millisecond // muxers reject video frames with equal times
 			}
-			fresh := lines[t.Video()].add(q, s)
-			if fresh && !yield(s) {
+			if l.add(q, s) && !yield(s) {
 				return
 			}
 		}
 	}
 }
 
-// line is the audio or the video of the output.
+// lineID identifies a line. track is 0 if the line continues from one track to the next.
+type lineID struct {
+	video bool
+	track int
+}
+
+// line is an audio or video sequence of the output.
 type line struct {
 	writer *queue        // nil before the first sample
 	last   time.Duration // time of the last sample
@@ -78,21 +101,21 @@ func (l *line) add(q *queue, s file.Sample) bool {
 	return !l.switched
 }
 
-func (l *line) accepts(q *queue, s file.Sample, video bool) bool {
+func (l *line) accepts(q *queue, s file.Sample, id lineID) bool {
 	switch {
 	case l.writer == nil || l.writer == q:
 		return true
-	case video && !s.Key || s.Time < l.last:
+	case id.video && !s.Key || s.Time < l.last:
 		return false
 	}
-	current := l.writer.reach(l.last, s.Time+lookahead, video)
-	return current < s.Time-switchMargin || q.reach(s.Time, s.Time+lookahead, video) > current+switchMargin
+	current := l.writer.reach(l.last, s.Time+lookahead, id)
+	return current < s.Time-switchMargin || q.reach(s.Time, s.Time+lookahead, id) > current+switchMargin
 }
 
 // queue holds the next samples of a writer.
 type queue struct {
 	next    func() (file.Sample, bool)
-	track   func(number int) file.Track
+	lineOf  func(file.Sample) lineID
 	samples []file.Sample
 }
 
@@ -108,10 +131,10 @@ func (q *queue) has(i int) bool {
 	return true
 }
 
-// reach returns how far the writer's audio or video continues without a hole after a sample at from, up to limit.
-func (q *queue) reach(from, limit time.Duration, video bool) time.Duration {
+// reach returns how far the writer continues a line without a hole after a sample at from, up to limit.
+func (q *queue) reach(from, limit time.Duration, id lineID) time.Duration {
 	for i := 0; from < limit && q.has(i) && q.samples[i].Time-from < holeSize; i++ {
-		if t := q.track(q.samples[i].Track); t.Codec != file.Notes && t.Video() == video {
+		if q.lineOf(q.samples[i]) == id {
 			from = q.samples[i].Time
 		}
 	}

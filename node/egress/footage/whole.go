@@ -9,7 +9,7 @@ import (
 // Options describes a recording's files. Times are offsets from OriginNs.
 type Options struct {
 	OriginNs int64
-	// Composite is set if the chunks have a layout. A file can then show only one writer at a time.
+	// Composite is set if the chunks have a layout, and a track for each one that is published.
 	Composite bool
 	// End is where the file ends, unless media follows or the chunks end earlier.
 	End time.Duration
@@ -20,24 +20,15 @@ type Options struct {
 // NoLimit is later than any offset.
 const NoLimit = time.Duration(1 << 62)
 
-// Whole selects the media of all writers that have the origin in o. In a composite, a writer gives way to the next one
-// that outlasts it, and its later media is left for Remainder.
+// Whole selects the media of all writers that have the origin in o.
 func (a *Archive) Whole(o Options) *Selection {
 	s := a.newSelection(o)
 	writers := slices.DeleteFunc(slices.Clone(a.Writers), func(w Writer) bool { return w.OriginNs != o.OriginNs })
 	slices.SortStableFunc(writers, func(a, b Writer) int { return cmp.Compare(a.Start, b.Start) })
-	var end time.Duration
 	for _, w := range writers {
-		if n := len(s.parts); o.Composite && n > 0 {
-			if w.End <= end {
-				continue
-			}
-			s.parts[n-1].until = min(s.parts[n-1].until, w.Start)
-		}
-		end = max(end, w.End)
 		s.add(w, w.Chunks)
 	}
-	s.end = min(end, o.End, o.Cut)
+	s.end = min(a.Latest(o.OriginNs), o.End, o.Cut)
 	return s
 }
 

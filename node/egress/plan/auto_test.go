@@ -1,10 +1,12 @@
 package plan
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
 
 	"maille/node/room/events"
 	"maille/proto/livekit"
@@ -33,15 +35,42 @@ func TestAutomaticNames(t *testing.T) {
 	}
 }
 
+func TestAutomaticNamesOfLiveOutputs(t *testing.T) {
+	event := &livekit.WebhookEvent{Event: events.TrackPublished, Room: new(livekit.Room), Track: &livekit.TrackInfo{Sid: "TR_1"}}
+	for given, want := range map[string]string{
+		`{"segments":{}}`: `{"segments":{"filename_prefix":"{room_name}-{track_id}"}}`,
+		`{"segments":{"playlist_name":"tv/a.m3u8","live_playlist_name":"b"}}`: `{"segments":{"playlist_name":"tv/a-{track_id}.m3u8","live_playlist_name":"b-{track_id}"}}`,
+		`{"images":{"filename_prefix":"stills/"}}`:                            `{"images":{"filename_prefix":"stills/{room_name}-{track_id}"}}`,
+	} {
+		in, out := new(livekit.Output), new(livekit.Output)
+		if err := errors.Join(protojson.Unmarshal([]byte(given), in), protojson.Unmarshal([]byte(want), out)); err != nil {
+			t.Fatal(err)
+		}
+		auto := &livekit.RoomEgress{TrackEgress: &livekit.TrackEgressConfig{Outputs: []*livekit.Output{in}}}
+		if got := Auto(event, auto).GetEgress().Outputs[0]; !proto.Equal(got, out) {
+			t.Errorf("%s becomes %v", given, got)
+		}
+	}
+}
+
 func TestCheckAuto(t *testing.T) {
 	for settings, want := range map[string]string{
 		`{}`: "",
 		`{"room":{"file_outputs":[{}]},"participant":{"file_outputs":[{}]},"tracks":{}}`: "",
 		`{"room":{"layout":"grid"}}`:               "egress.room: file_outputs",
-		`{"participant":{"segment_outputs":[{}]}}`: "egress.participant: file_outputs",
-		`{"tracks":{"s3":{}}}`:                     "egress.tracks: s3.bucket",
-		`{"tracks":{"filepath":"../a"}}`:           "outside the recording directory",
-		`{"tracks":{"gcp":{}}}`:                    "gcp is not supported", // and does not fall back to the local disk
+		`{"participant":{}}`:                       "egress.participant: file_outputs",
+		`{"participant":{"segment_outputs":[{}]}}`: "",
+		`{"room_egress":{"template":{},"outputs":[{"file":{}}]},"participant_egress":{"outputs":[{"file":{}}]}}`: "",
+		`{"track_egress":{"outputs":[{"images":{}}]}}`:                                                           "",
+		`{"track_egress":{"outputs":[{"file":{"file_type":"OGG"}}]}}`:                                            "",
+		`{"track_egress":{}}`: "egress.track_egress: file_outputs",
+		`{"track_egress":{"outputs":[{"file":{}}]},"tracks":{}}`:               "mutually exclusive",
+		`{"track_egress":{"outputs":[{"file":{}}],"storage":{"azure":{}}}}`:    "azure is not supported",
+		`{"room_egress":{"outputs":[{"file":{}}]}}`:                            "egress.room_egress: template or media",
+		`{"participant_egress":{"capture_data":true,"outputs":[{"file":{}}]}}`: "data tracks cannot be recorded",
+		`{"tracks":{"s3":{}}}`:           "egress.tracks: s3.bucket",
+		`{"tracks":{"filepath":"../a"}}`: "outside the recording directory",
+		`{"tracks":{"gcp":{}}}`:          "gcp is not supported", // and does not fall back to the local disk
 	} {
 		auto := new(livekit.RoomEgress)
 		if err := protojson.Unmarshal([]byte(settings), auto); err != nil {

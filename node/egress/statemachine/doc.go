@@ -13,6 +13,8 @@
 //	Reported                                                               Close
 //	Done
 //
+// A build that fails for another reason ends with Retry, until the attempts are used up.
+//
 // A job is superseded when it finds that another node's record of the recording beats its own. Any action that writes the
 // record can find that. The remaining actions of that step still run, but no longer write the record or send webhooks,
 // and the next event is Superseded. That is why some phases wait for nothing: they separate a write from the actions that

@@ -32,6 +32,7 @@ type Event struct {
 	ShuttingDown bool
 	HasSuccessor bool // the node is shutting down, and a peer may process the recording's media
 	Resumable    bool // without a successor, the recording should wait for the node's restart
+	MayRetry     bool // if the file could not be stored, another job may try
 	Result       Result
 }
 
@@ -55,6 +56,7 @@ const (
 	KeepChunks    Action = "keep chunks"
 	DeleteChunks  Action = "delete chunks"
 	Release       Action = "release"   // publish that the recording has no owner
+	Retry         Action = "retry"     // like Release, after counting the failed build
 	HandOver      Action = "hand over" // release the recording, and build a file of any chunks that no peer can read
 	Suspend       Action = "suspend"   // stop the recorder and release the recording, but keep its chunks
 	Yield         Action = "yield"     // like HandOver, for a recording that already has a new owner

@@ -4,14 +4,12 @@ import (
 	"slices"
 	"testing"
 	"time"
-
-	"maille/proto/livekit"
 )
 
 // once lists the actions that a job performs at most once, in the only order in which it may perform them.
 var once = [...]Action{
 	ReportStarted, Activate, LeaveRoom, ReportEnding, StopRecorder, StartBuild, CollectBuild, CloseBuild, WriteManifest, ReportEnded,
-	KeepChunks, DeleteChunks, Release, HandOver, Suspend, Yield, Close,
+	KeepChunks, DeleteChunks, Release, Retry, HandOver, Suspend, Yield, Close,
 }
 
 // world is a State together with what an observer of its events and actions knows.
@@ -52,8 +50,8 @@ func (w *world) events() []Event {
 	switch {
 	case w.superseded:
 	case !w.Phase.Waits():
-		for bits := range 16 {
-			out = append(out, Event{Kind: Proceed, Panicked: bits&1 != 0, ShuttingDown: bits&2 != 0, HasSuccessor: bits&4 != 0, Resumable: bits&8 != 0, Result: w.result})
+		for bits := range 32 {
+			out = append(out, Event{Kind: Proceed, Panicked: bits&1 != 0, ShuttingDown: bits&2 != 0, HasSuccessor: bits&4 != 0, Resumable: bits&8 != 0, MayRetry: bits&16 != 0, Result: w.result})
 		}
 	default:
 		out = append(out, Event{Kind: OutputsChanged}, Event{Kind: RecordChanged}, Event{Kind: Tick, At: origin})
@@ -63,7 +61,7 @@ func (w *world) events() []Event {
 		if w.Origin.IsZero() {
 			out = append(out, Event{Kind: MediaStarted, At: origin})
 		}
-		for _, r := range []Result{{}, {Empty: true}, {Err: errFull}} {
+		for _, r := range []Result{{}, {File: true}, {File: true, Empty: true}, {File: true, Err: errFull}} {
 			out = append(out, Event{Kind: BuildEnded, Result: r})
 		}
 		for _, since := range []time.Time{{}, left} {
@@ -100,7 +98,10 @@ func (w *world) apply(e Event) (violated []string) {
 		require("a recording with media is ACTIVE before ENDING", is(ReportEnding), w.seenActive == w.Started)
 		require("the build has the last chunk", is(StartBuild), w.did(StopRecorder))
 		require("the end follows ENDING and the build", is(ReportEnded), w.did(ReportEnding) && w.did(CollectBuild))
-		require("a panic fails the recording", is(ReportEnded) && e.Panicked, w.Outcome.Status == livekit.EgressStatus_EGRESS_FAILED)
+		require("a panic is an error", is(ReportEnded) && e.Panicked, w.Outcome.Error == string(ReasonPanic))
+		require("a stored file is a success", is(ReportEnded) && w.Started && w.result == Result{File: true}, w.Outcome.succeeded())
+		require("a failed build is reported only after its last attempt", is(ReportEnded) && w.result.Err != nil, !e.MayRetry)
+		require("only a failed build is retried", is(Retry), e.MayRetry && w.result.Err != nil)
 		require("a failed build is never a success", is(ReportEnded) && w.result.Err != nil, !w.Outcome.succeeded())
 		require("exactly the successes have a manifest", is(ReportEnded), w.did(WriteManifest) == w.Outcome.succeeded())
 		require("only the owner of the final record disposes of chunks", is(KeepChunks, DeleteChunks), w.did(ReportEnded) && n == 0)
@@ -126,7 +127,7 @@ func (w *world) apply(e Event) (violated []string) {
 	require("only the first job sends egress_started", true, w.did(ReportStarted) != w.Takeover)
 	done := w.Phase == Done
 	require("a job frees what it holds", done, w.did(LeaveRoom) && w.did(StopRecorder, HandOver, Suspend, Yield) && w.did(Close, HandOver, Suspend, Yield) && w.did(StartBuild) == w.did(CloseBuild))
-	require("an owner either ends the recording or passes it on", done && !w.superseded, w.did(KeepChunks, DeleteChunks) != w.did(HandOver, Suspend, Release))
+	require("an owner either ends the recording or passes it on", done && !w.superseded, w.did(KeepChunks, DeleteChunks) != w.did(HandOver, Suspend, Release, Retry))
 	return violated
 }
 

@@ -1,5 +1,7 @@
 package statemachine
 
+import "strings"
+
 // Reason is why a recording ends.
 type Reason string
 
@@ -19,5 +21,15 @@ const (
 	ReasonStorage    Reason = "the recording could not be written to storage"
 )
 
+// IsFault reports whether a recording that ends for this reason has an error.
+func (r Reason) IsFault() bool {
+	return r == ReasonEncrypted || r == ReasonCodec || r == ReasonPanic || r == ReasonCrashes || r == ReasonStorage
+}
+
+const detailsPrefix = "End reason: "
+
 // Details returns the reason as it appears in EgressInfo.Details.
-func (r Reason) Details() string { return "End reason: " + string(r) }
+func (r Reason) Details() string { return detailsPrefix + string(r) }
+
+// ReasonOf is the inverse of Details.
+func ReasonOf(details string) Reason { return Reason(strings.TrimPrefix(details, detailsPrefix)) }

@@ -1,6 +1,9 @@
 package statemachine
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // RejoinTimeout is how long a recording continues after its participants have left. Clients try to reconnect for 15 s.
 const RejoinTimeout = 20 * time.Second
@@ -38,7 +41,7 @@ type State struct {
 	Origin      time.Time // the start of this job's file, or zero
 	End         time.Time // the end of the media, or zero
 
-	Reason  Reason  // set from Stopped on
+	Reason  Reason  // set from Stopped on, or by a takeover if it decides the outcome
 	Outcome Outcome // set from Reported on
 
 	newFile bool // backends have not been notified that this job's file has started
@@ -118,6 +121,9 @@ func (s State) proceed(e Event) (State, []Action) {
 		if e.Result.Err != nil && e.ShuttingDown && !e.Panicked { // a restart or another node builds the file
 			return s.enter(Done, Release, Close)
 		}
+		if e.Result.Err != nil && e.MayRetry {
+			return s.enter(Done, Retry, Close)
+		}
 		if s.Outcome = s.outcome(e); s.Outcome.succeeded() {
 			return s.enter(Reported, WriteManifest, ReportEnded)
 		}
@@ -138,7 +144,7 @@ func (s State) launch() (State, []Action) {
 	case s.End.IsZero():
 		return s.enter(Recording, Publish)
 	}
-	return s.stop(ReasonFailed, s.End, Publish) // only the file is left to build
+	return s.stop(cmp.Or(s.Reason, ReasonFailed), s.End, Publish) // only the file is left to build
 }
 
 // record handles the events of the phase Recording.

@@ -67,6 +67,7 @@ func TestOutcomes(t *testing.T) {
 		{State{Started: true, Reason: ReasonLimit}, Result{}, Outcome{livekit.EgressStatus_EGRESS_LIMIT_REACHED, ""}},
 		{State{Started: true, Reason: ReasonLimit}, Result{Err: errFull}, Outcome{failed, errFull.Error()}},
 		{State{Started: true, Reason: ReasonStorage}, Result{}, Outcome{failed, string(ReasonStorage)}},
+		{State{Started: true, Reason: ReasonStorage}, Result{File: true}, Outcome{complete, string(ReasonStorage)}},
 		{State{Reason: ReasonEncrypted}, empty, Outcome{failed, string(ReasonEncrypted)}},
 		{State{Reason: ReasonCodec}, empty, Outcome{failed, string(ReasonCodec)}},
 		{State{Started: true}, Result{Err: fault.ErrPanic}, Outcome{failed, string(ReasonPanic)}},

@@ -25,6 +25,7 @@ type Copied struct {
 	mu          sync.Mutex // guards the fields below
 	sharing     sharing
 	unannounced bool             // the recording is new, and the bucket does not have openMarker yet
+	stalled     bool             // copying has stopped because the node is shutting down
 	remote      map[string]int64 // the sizes of the chunks in the bucket, as last listed
 	queue       []queued         // chunks to copy, oldest first
 	busy        queued           // the chunk being copied
@@ -126,8 +127,13 @@ func (c *Copied) copy() {
 		defer func() { // also after a panic, so that Settle returns
 			c.mu.Lock()
 			defer c.mu.Unlock()
-			if ctx.Err() == nil {
-				c.sharing, c.queue = unshared, nil
+			select {
+			case <-c.cfg.Leave: // it has stopped waiting for a bucket that may well accept the chunks
+				c.stalled = true
+			default:
+				if ctx.Err() == nil {
+					c.sharing, c.queue = unshared, nil
+				}
 			}
 			c.signalIdle()
 		}()
@@ -286,9 +292,9 @@ func (c *Copied) Local(grace time.Duration) bool {
 // Settle waits until all chunks are in the bucket or ctx is done. It reports whether they all are.
 func (c *Copied) Settle(ctx context.Context) bool {
 	c.mu.Lock()
-	if c.sharing == unshared || len(c.queue) == 0 && c.busy.name == "" {
+	if c.sharing == unshared || c.stalled || len(c.queue) == 0 && c.busy.name == "" {
 		defer c.mu.Unlock()
-		return c.sharing == shared
+		return c.sharing == shared && !c.stalled
 	}
 	if c.idle == nil {
 		c.idle = make(chan struct{})
@@ -302,7 +308,7 @@ func (c *Copied) Settle(ctx context.Context) bool {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.sharing == shared
+	return c.sharing == shared && !c.stalled
 }
 
 // List implements Store.
@@ -394,6 +400,13 @@ func (c *Copied) Shared() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.sharing == shared
+}
+
+// Unshared reports whether the bucket is known to reject them.
+func (c *Copied) Unshared() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.sharing == unshared
 }
 
 func (c *Copied) stop() {

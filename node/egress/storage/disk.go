@@ -257,6 +257,9 @@ func (*Disk) Forget(context.Context) error { return nil }
 // Shared returns false.
 func (*Disk) Shared() bool { return false }
 
+// Unshared returns true.
+func (*Disk) Unshared() bool { return true }
+
 // Share does nothing.
 func (*Disk) Share(context.Context) error { return nil }
 

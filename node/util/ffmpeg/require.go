@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -53,6 +54,8 @@ type inventory struct {
 	modified time.Time
 	listed   map[Kind]time.Time
 	has      map[Component]bool
+	// failure is the error of the last listing that has failed by itself. It is replaced under mu.
+	failure atomic.Pointer[error]
 }
 
 var installed inventory
@@ -83,6 +86,7 @@ func (in *inventory) missing(ctx context.Context, path string, components []Comp
 	if err != nil {
 		return nil, err
 	}
+	earlier := in.failure.Load()
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if path != in.path || !info.ModTime().Equal(in.modified) {
@@ -94,7 +98,14 @@ func (in *inventory) missing(ctx context.Context, path string, components []Comp
 			kinds = append(kinds, c.Kind)
 		}
 	}
+	// Callers that have waited for a failed listing share its error. Otherwise each would wait for a listTimeout of its own.
+	if failure := in.failure.Load(); failure != earlier && len(kinds) > 0 {
+		return nil, *failure
+	}
 	if err := in.list(ctx, kinds); err != nil {
+		if ctx.Err() == nil {
+			in.failure.Store(&err)
+		}
 		return nil, err
 	}
 	return slices.DeleteFunc(slices.Clone(components), func(c Component) bool { return in.has[c] }), nil
