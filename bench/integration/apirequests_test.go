@@ -25,6 +25,9 @@ var refusedWithoutFFmpeg = map[string]string{
 	"Egress/UpdateStream":             "failed_precondition",
 	"Egress/StartWebEgress":           "unimplemented",
 	"SIP/CreateSIPTrunk":              "unimplemented",
+	"SIP/ListSIPSensitiveInputs":      "unimplemented",
+	"SIP/StartSIPSensitiveInput":      "unimplemented",
+	"SIP/StopSIPSensitiveInput":       "unimplemented",
 }
 
 // validRequest returns a valid request for a method, after creating what the request refers to.
@@ -132,7 +135,7 @@ func (s *stage) validRequest(method string) proto.Message {
 		return &livekit.GetSIPOutboundTrunkRequest{SipTrunkId: s.outbound}
 	case "SIP/ListSIPOutboundTrunk":
 		return new(livekit.ListSIPOutboundTrunkRequest)
-	case "SIP/CreateSIPTrunk":
+	case "SIP/CreateSIPTrunk", "SIP/ListSIPSensitiveInputs", "SIP/StartSIPSensitiveInput", "SIP/StopSIPSensitiveInput":
 		return s.Nodes["lyon"].Node.API().Requests()[method]
 	case "SIP/ListSIPTrunk":
 		return new(livekit.ListSIPTrunkRequest)

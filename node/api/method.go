@@ -87,6 +87,7 @@ var (
 	RoomList   = Needs(func(g *auth.Grants) bool { return g.RoomList }, "roomList")
 	RoomRecord = Needs(func(g *auth.Grants) bool { return g.RoomRecord }, "roomRecord")
 	SIPAdmin   = Needs(func(g *auth.Grants) bool { return g.SIPAdmin }, "sip.admin")
+	SIPCall    = Needs(func(g *auth.Grants) bool { return g.SIPCall }, "sip.call")
 )
 
 // RoomAdmin is required for calls that target a single room. The grant is valid only for the room that it names.

@@ -66,7 +66,7 @@ method and field.
 %s
 ## Unknown fields
 
-A field or an enum name that this release does not know, such as an inbound trunk's ´ringing_timeout_status´, is ignored and logged in
+A field or an enum name that this release does not know is ignored and logged in
 the same way. In protobuf, the log names such a field by its number, as in ´#21´. Where a typo would be unsafe, the
 call fails with 400 ´invalid_argument´ instead:
 

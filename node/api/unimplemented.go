@@ -19,7 +19,13 @@ var refusedMethods = map[string]Method{
 		"web egress is not supported because nodes do not run a browser; use StartRoomCompositeEgress to record a room")),
 	"SIP/CreateSIPTrunk": NewMethod(SIPAdmin, notImplemented[emptypb.Empty]( // LiveKit's server has removed it too
 		"CreateSIPTrunk is not supported: use CreateSIPInboundTrunk or CreateSIPOutboundTrunk")),
+	"SIP/ListSIPSensitiveInputs": NewMethod(SIPCall, noSensitiveInput),
+	"SIP/StartSIPSensitiveInput": NewMethod(SIPCall, noSensitiveInput),
+	"SIP/StopSIPSensitiveInput":  NewMethod(SIPCall, noSensitiveInput),
 }
+
+var noSensitiveInput = notImplemented[emptypb.Empty]( // only LiveKit Cloud has it
+	"sensitive input is not supported: a caller's digits and voice reach the room; move the caller to a separate room to collect them")
 
 // refusedServices holds the services that LiveKit's SDKs have clients for, and that only LiveKit Cloud provides.
 var refusedServices = map[string]string{
@@ -62,6 +68,8 @@ var gaps = map[string]gap{
 	"CreateRoomRequest.node_id":        ignored("the cluster chooses a room's nodes"),
 	"CreateRoomRequest.replay_enabled": ignored("rooms are not stored for replay"),
 
+	"ParticipantPermission.can_receive_sensitive_data": ignored("no data is marked as sensitive, because StartSIPSensitiveInput is refused"),
+
 	"CreateAgentDispatchRequest.thread_id": noThreads,
 	"RoomAgentDispatch.thread_id":          noThreads,
 
@@ -102,6 +110,7 @@ var gaps = map[string]gap{
 	"SIPDispatchRuleInfo.krisp_enabled":              noKrisp,
 	"SIPInboundTrunkInfo.krisp_enabled":              noKrisp,
 	"SIPInboundTrunkInfo.ringing_timeout":            ignored("inbound calls are answered immediately"),
+	"SIPInboundTrunkInfo.ringing_timeout_status":     ignored("inbound calls are answered immediately"),
 	"SIPOutboundConfig.destination_country":          ignored("any node in the room's regions places the call"),
 	"SIPOutboundTrunkInfo.destination_country":       ignored("any node in the room's regions places the call"),
 	"SIPOutboundTrunkUpdate.destination_country":     ignored("any node in the room's regions places the call"),

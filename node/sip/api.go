@@ -56,21 +56,19 @@ func ringingTimeoutOf(q *livekit.CreateSIPParticipantRequest) time.Duration {
 	return ringingTimeout(q.RingingTimeout, unattendedRingingTimeout)
 }
 
-var sipCall = api.Needs(func(g *auth.Grants) bool { return g.SIPCall }, "sip.call")
-
 // sipTransfer is the grant required to transfer a participant's call.
 func sipTransfer(g *auth.Grants, request proto.Message) string {
 	room := request.(*livekit.TransferSIPParticipantRequest).RoomName
 	if missing := api.RoomAdmin(g, &livekit.RoomParticipantIdentity{Room: room}); missing != "" {
 		return missing
 	}
-	return sipCall(g, request)
+	return api.SIPCall(g, request)
 }
 
 // register registers the livekit.SIP service and the node-to-node RPC methods.
 func (s *Service) register() {
 	methods := s.registry.Methods()
-	methods["SIP/CreateSIPParticipant"] = api.NewMethod(sipCall, s.forwardCall).Within(maxRingingTimeout + setupTimeout)
+	methods["SIP/CreateSIPParticipant"] = api.NewMethod(api.SIPCall, s.forwardCall).Within(maxRingingTimeout + setupTimeout)
 	methods["SIP/TransferSIPParticipant"] = api.NewMethod(sipTransfer, s.forwardTransfer).Within(maxRingingTimeout + setupTimeout)
 	s.deps.API(methods)
 	callMethod.Serve(s.deps.Cluster, s.placeCall)

@@ -2,6 +2,7 @@ package sip
 
 import (
 	"context"
+	"math/rand/v2"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -155,7 +156,7 @@ func (v *membership) join() (err error) {
 		v.mix.close()
 		return err
 	}
-	config := c.service.registry.RoomConfig(rule)
+	config := c.service.registry.NewRoomConfig(rule, rand.Float64())
 	v.participant, err = c.service.deps.Rooms.AddCaller(ctx, v.room, config, who)
 	if status.Code(err) == codes.AlreadyExists && (c.out == nil || c.out.request.ParticipantIdentity == "") { // another caller uses the same number
 		v.unique = true

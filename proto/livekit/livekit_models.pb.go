@@ -24,6 +24,53 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// Kinds of data that LiveKit Cloud can restrict to some participants. Nodes restrict none.
+type SensitivityClass int32
+
+const (
+	SensitivityClass_SC_NONE       SensitivityClass = 0
+	SensitivityClass_SC_CALL_INPUT SensitivityClass = 1
+)
+
+// Enum value maps for SensitivityClass.
+var (
+	SensitivityClass_name = map[int32]string{
+		0: "SC_NONE",
+		1: "SC_CALL_INPUT",
+	}
+	SensitivityClass_value = map[string]int32{
+		"SC_NONE":       0,
+		"SC_CALL_INPUT": 1,
+	}
+)
+
+func (x SensitivityClass) Enum() *SensitivityClass {
+	p := new(SensitivityClass)
+	*p = x
+	return p
+}
+
+func (x SensitivityClass) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SensitivityClass) Descriptor() protoreflect.EnumDescriptor {
+	return file_livekit_livekit_models_proto_enumTypes[0].Descriptor()
+}
+
+func (SensitivityClass) Type() protoreflect.EnumType {
+	return &file_livekit_livekit_models_proto_enumTypes[0]
+}
+
+func (x SensitivityClass) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use SensitivityClass.Descriptor instead.
+func (SensitivityClass) EnumDescriptor() ([]byte, []int) {
+	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{0}
+}
+
 type TrackType int32
 
 const (
@@ -57,11 +104,11 @@ func (x TrackType) String() string {
 }
 
 func (TrackType) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[0].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[1].Descriptor()
 }
 
 func (TrackType) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[0]
+	return &file_livekit_livekit_models_proto_enumTypes[1]
 }
 
 func (x TrackType) Number() protoreflect.EnumNumber {
@@ -70,7 +117,7 @@ func (x TrackType) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TrackType.Descriptor instead.
 func (TrackType) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{0}
+	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{1}
 }
 
 type TrackSource int32
@@ -112,11 +159,11 @@ func (x TrackSource) String() string {
 }
 
 func (TrackSource) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[1].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[2].Descriptor()
 }
 
 func (TrackSource) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[1]
+	return &file_livekit_livekit_models_proto_enumTypes[2]
 }
 
 func (x TrackSource) Number() protoreflect.EnumNumber {
@@ -125,7 +172,7 @@ func (x TrackSource) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TrackSource.Descriptor instead.
 func (TrackSource) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{1}
+	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{2}
 }
 
 type VideoQuality int32
@@ -164,11 +211,11 @@ func (x VideoQuality) String() string {
 }
 
 func (VideoQuality) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[2].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[3].Descriptor()
 }
 
 func (VideoQuality) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[2]
+	return &file_livekit_livekit_models_proto_enumTypes[3]
 }
 
 func (x VideoQuality) Number() protoreflect.EnumNumber {
@@ -177,7 +224,7 @@ func (x VideoQuality) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use VideoQuality.Descriptor instead.
 func (VideoQuality) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{2}
+	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{3}
 }
 
 type BackupCodecPolicy int32
@@ -213,11 +260,11 @@ func (x BackupCodecPolicy) String() string {
 }
 
 func (BackupCodecPolicy) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[3].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[4].Descriptor()
 }
 
 func (BackupCodecPolicy) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[3]
+	return &file_livekit_livekit_models_proto_enumTypes[4]
 }
 
 func (x BackupCodecPolicy) Number() protoreflect.EnumNumber {
@@ -226,7 +273,7 @@ func (x BackupCodecPolicy) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use BackupCodecPolicy.Descriptor instead.
 func (BackupCodecPolicy) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{3}
+	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{4}
 }
 
 type ConnectionQuality int32
@@ -265,11 +312,11 @@ func (x ConnectionQuality) String() string {
 }
 
 func (ConnectionQuality) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[4].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[5].Descriptor()
 }
 
 func (ConnectionQuality) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[4]
+	return &file_livekit_livekit_models_proto_enumTypes[5]
 }
 
 func (x ConnectionQuality) Number() protoreflect.EnumNumber {
@@ -278,7 +325,7 @@ func (x ConnectionQuality) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ConnectionQuality.Descriptor instead.
 func (ConnectionQuality) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{4}
+	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{5}
 }
 
 type DisconnectReason int32
@@ -356,11 +403,11 @@ func (x DisconnectReason) String() string {
 }
 
 func (DisconnectReason) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[5].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[6].Descriptor()
 }
 
 func (DisconnectReason) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[5]
+	return &file_livekit_livekit_models_proto_enumTypes[6]
 }
 
 func (x DisconnectReason) Number() protoreflect.EnumNumber {
@@ -369,7 +416,7 @@ func (x DisconnectReason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use DisconnectReason.Descriptor instead.
 func (DisconnectReason) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{5}
+	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{6}
 }
 
 type ReconnectReason int32
@@ -411,11 +458,11 @@ func (x ReconnectReason) String() string {
 }
 
 func (ReconnectReason) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[6].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[7].Descriptor()
 }
 
 func (ReconnectReason) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[6]
+	return &file_livekit_livekit_models_proto_enumTypes[7]
 }
 
 func (x ReconnectReason) Number() protoreflect.EnumNumber {
@@ -424,7 +471,7 @@ func (x ReconnectReason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ReconnectReason.Descriptor instead.
 func (ReconnectReason) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{6}
+	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{7}
 }
 
 type SubscriptionError int32
@@ -460,11 +507,11 @@ func (x SubscriptionError) String() string {
 }
 
 func (SubscriptionError) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[7].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[8].Descriptor()
 }
 
 func (SubscriptionError) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[7]
+	return &file_livekit_livekit_models_proto_enumTypes[8]
 }
 
 func (x SubscriptionError) Number() protoreflect.EnumNumber {
@@ -473,7 +520,7 @@ func (x SubscriptionError) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SubscriptionError.Descriptor instead.
 func (SubscriptionError) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{7}
+	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{8}
 }
 
 type AudioTrackFeature int32
@@ -521,11 +568,11 @@ func (x AudioTrackFeature) String() string {
 }
 
 func (AudioTrackFeature) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[8].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[9].Descriptor()
 }
 
 func (AudioTrackFeature) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[8]
+	return &file_livekit_livekit_models_proto_enumTypes[9]
 }
 
 func (x AudioTrackFeature) Number() protoreflect.EnumNumber {
@@ -534,7 +581,7 @@ func (x AudioTrackFeature) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use AudioTrackFeature.Descriptor instead.
 func (AudioTrackFeature) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{8}
+	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{9}
 }
 
 type PacketTrailerFeature int32
@@ -570,11 +617,11 @@ func (x PacketTrailerFeature) String() string {
 }
 
 func (PacketTrailerFeature) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[9].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[10].Descriptor()
 }
 
 func (PacketTrailerFeature) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[9]
+	return &file_livekit_livekit_models_proto_enumTypes[10]
 }
 
 func (x PacketTrailerFeature) Number() protoreflect.EnumNumber {
@@ -583,7 +630,7 @@ func (x PacketTrailerFeature) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PacketTrailerFeature.Descriptor instead.
 func (PacketTrailerFeature) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{9}
+	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{10}
 }
 
 type ClientConfigSetting int32
@@ -619,11 +666,11 @@ func (x ClientConfigSetting) String() string {
 }
 
 func (ClientConfigSetting) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[10].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[11].Descriptor()
 }
 
 func (ClientConfigSetting) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[10]
+	return &file_livekit_livekit_models_proto_enumTypes[11]
 }
 
 func (x ClientConfigSetting) Number() protoreflect.EnumNumber {
@@ -632,7 +679,7 @@ func (x ClientConfigSetting) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ClientConfigSetting.Descriptor instead.
 func (ClientConfigSetting) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{10}
+	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{11}
 }
 
 type DataTrackExtensionID int32
@@ -671,11 +718,11 @@ func (x DataTrackExtensionID) String() string {
 }
 
 func (DataTrackExtensionID) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[11].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[12].Descriptor()
 }
 
 func (DataTrackExtensionID) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[11]
+	return &file_livekit_livekit_models_proto_enumTypes[12]
 }
 
 func (x DataTrackExtensionID) Number() protoreflect.EnumNumber {
@@ -684,7 +731,7 @@ func (x DataTrackExtensionID) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use DataTrackExtensionID.Descriptor instead.
 func (DataTrackExtensionID) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{11}
+	return file_livekit_livekit_models_proto_rawDescGZIP(), []int{12}
 }
 
 type ClientInfo_SDK int32
@@ -759,11 +806,11 @@ func (x ClientInfo_SDK) String() string {
 }
 
 func (ClientInfo_SDK) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[12].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[13].Descriptor()
 }
 
 func (ClientInfo_SDK) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[12]
+	return &file_livekit_livekit_models_proto_enumTypes[13]
 }
 
 func (x ClientInfo_SDK) Number() protoreflect.EnumNumber {
@@ -808,11 +855,11 @@ func (x ClientInfo_Capability) String() string {
 }
 
 func (ClientInfo_Capability) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[13].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[14].Descriptor()
 }
 
 func (ClientInfo_Capability) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[13]
+	return &file_livekit_livekit_models_proto_enumTypes[14]
 }
 
 func (x ClientInfo_Capability) Number() protoreflect.EnumNumber {
@@ -860,11 +907,11 @@ func (x ParticipantInfo_State) String() string {
 }
 
 func (ParticipantInfo_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[14].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[15].Descriptor()
 }
 
 func (ParticipantInfo_State) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[14]
+	return &file_livekit_livekit_models_proto_enumTypes[15]
 }
 
 func (x ParticipantInfo_State) Number() protoreflect.EnumNumber {
@@ -921,11 +968,11 @@ func (x ParticipantInfo_Kind) String() string {
 }
 
 func (ParticipantInfo_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[15].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[16].Descriptor()
 }
 
 func (ParticipantInfo_Kind) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[15]
+	return &file_livekit_livekit_models_proto_enumTypes[16]
 }
 
 func (x ParticipantInfo_Kind) Number() protoreflect.EnumNumber {
@@ -979,11 +1026,11 @@ func (x ParticipantInfo_KindDetail) String() string {
 }
 
 func (ParticipantInfo_KindDetail) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[16].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[17].Descriptor()
 }
 
 func (ParticipantInfo_KindDetail) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[16]
+	return &file_livekit_livekit_models_proto_enumTypes[17]
 }
 
 func (x ParticipantInfo_KindDetail) Number() protoreflect.EnumNumber {
@@ -1031,11 +1078,11 @@ func (x VideoLayer_Mode) String() string {
 }
 
 func (VideoLayer_Mode) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[17].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[18].Descriptor()
 }
 
 func (VideoLayer_Mode) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[17]
+	return &file_livekit_livekit_models_proto_enumTypes[18]
 }
 
 func (x VideoLayer_Mode) Number() protoreflect.EnumNumber {
@@ -1077,11 +1124,11 @@ func (x ServerInfo_Edition) String() string {
 }
 
 func (ServerInfo_Edition) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[18].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[19].Descriptor()
 }
 
 func (ServerInfo_Edition) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[18]
+	return &file_livekit_livekit_models_proto_enumTypes[19]
 }
 
 func (x ServerInfo_Edition) Number() protoreflect.EnumNumber {
@@ -1141,11 +1188,11 @@ func (x DataTrackFrameEncoding_WellKnownFrameEncoding) String() string {
 }
 
 func (DataTrackFrameEncoding_WellKnownFrameEncoding) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[19].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[20].Descriptor()
 }
 
 func (DataTrackFrameEncoding_WellKnownFrameEncoding) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[19]
+	return &file_livekit_livekit_models_proto_enumTypes[20]
 }
 
 func (x DataTrackFrameEncoding_WellKnownFrameEncoding) Number() protoreflect.EnumNumber {
@@ -1205,11 +1252,11 @@ func (x DataTrackSchemaEncoding_WellKnownSchemaEncoding) String() string {
 }
 
 func (DataTrackSchemaEncoding_WellKnownSchemaEncoding) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[20].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[21].Descriptor()
 }
 
 func (DataTrackSchemaEncoding_WellKnownSchemaEncoding) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[20]
+	return &file_livekit_livekit_models_proto_enumTypes[21]
 }
 
 func (x DataTrackSchemaEncoding_WellKnownSchemaEncoding) Number() protoreflect.EnumNumber {
@@ -1254,11 +1301,11 @@ func (x Encryption_Type) String() string {
 }
 
 func (Encryption_Type) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_models_proto_enumTypes[21].Descriptor()
+	return file_livekit_livekit_models_proto_enumTypes[22].Descriptor()
 }
 
 func (Encryption_Type) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_models_proto_enumTypes[21]
+	return &file_livekit_livekit_models_proto_enumTypes[22]
 }
 
 func (x Encryption_Type) Number() protoreflect.EnumNumber {
@@ -2253,11 +2300,12 @@ type ParticipantPermission struct {
 	CanPublishSources []TrackSource `protobuf:"varint,9,rep,packed,name=can_publish_sources,json=canPublishSources,proto3,enum=livekit.TrackSource" json:"can_publish_sources,omitempty"` // empty = all sources
 	CanUpdateMetadata bool          `protobuf:"varint,10,opt,name=can_update_metadata,json=canUpdateMetadata,proto3" json:"can_update_metadata,omitempty"`                                // required for UpdateParticipantMetadata
 	// Deprecated: Marked as deprecated in livekit/livekit_models.proto.
-	Agent                 bool `protobuf:"varint,11,opt,name=agent,proto3" json:"agent,omitempty"`
-	CanSubscribeMetrics   bool `protobuf:"varint,12,opt,name=can_subscribe_metrics,json=canSubscribeMetrics,proto3" json:"can_subscribe_metrics,omitempty"` // required to receive metrics
-	CanManageAgentSession bool `protobuf:"varint,13,opt,name=can_manage_agent_session,json=canManageAgentSession,proto3" json:"can_manage_agent_session,omitempty"`
-	unknownFields         protoimpl.UnknownFields
-	sizeCache             protoimpl.SizeCache
+	Agent                   bool               `protobuf:"varint,11,opt,name=agent,proto3" json:"agent,omitempty"`
+	CanSubscribeMetrics     bool               `protobuf:"varint,12,opt,name=can_subscribe_metrics,json=canSubscribeMetrics,proto3" json:"can_subscribe_metrics,omitempty"` // required to receive metrics
+	CanManageAgentSession   bool               `protobuf:"varint,13,opt,name=can_manage_agent_session,json=canManageAgentSession,proto3" json:"can_manage_agent_session,omitempty"`
+	CanReceiveSensitiveData []SensitivityClass `protobuf:"varint,14,rep,packed,name=can_receive_sensitive_data,json=canReceiveSensitiveData,proto3,enum=livekit.SensitivityClass" json:"can_receive_sensitive_data,omitempty"`
+	unknownFields           protoimpl.UnknownFields
+	sizeCache               protoimpl.SizeCache
 }
 
 func (x *ParticipantPermission) Reset() {
@@ -2360,6 +2408,13 @@ func (x *ParticipantPermission) GetCanManageAgentSession() bool {
 		return x.CanManageAgentSession
 	}
 	return false
+}
+
+func (x *ParticipantPermission) GetCanReceiveSensitiveData() []SensitivityClass {
+	if x != nil {
+		return x.CanReceiveSensitiveData
+	}
+	return nil
 }
 
 // Describes the node that the client is connected to. Clients enable features based on its version.
@@ -3982,7 +4037,7 @@ const file_livekit_livekit_models_proto_rawDesc = "" +
 	"\vMODE_UNUSED\x10\x00\x12 \n" +
 	"\x1cONE_SPATIAL_LAYER_PER_STREAM\x10\x01\x12&\n" +
 	"\"MULTIPLE_SPATIAL_LAYERS_PER_STREAM\x10\x02\x123\n" +
-	"/ONE_SPATIAL_LAYER_PER_STREAM_INCOMPLETE_RTCP_SR\x10\x03\"\xbc\x03\n" +
+	"/ONE_SPATIAL_LAYER_PER_STREAM_INCOMPLETE_RTCP_SR\x10\x03\"\x94\x04\n" +
 	"\x15ParticipantPermission\x12#\n" +
 	"\rcan_subscribe\x18\x01 \x01(\bR\fcanSubscribe\x12\x1f\n" +
 	"\vcan_publish\x18\x02 \x01(\bR\n" +
@@ -3995,7 +4050,8 @@ const file_livekit_livekit_models_proto_rawDesc = "" +
 	" \x01(\bR\x11canUpdateMetadata\x12\x18\n" +
 	"\x05agent\x18\v \x01(\bB\x02\x18\x01R\x05agent\x122\n" +
 	"\x15can_subscribe_metrics\x18\f \x01(\bR\x13canSubscribeMetrics\x127\n" +
-	"\x18can_manage_agent_session\x18\r \x01(\bR\x15canManageAgentSession\"\xd1\x02\n" +
+	"\x18can_manage_agent_session\x18\r \x01(\bR\x15canManageAgentSession\x12V\n" +
+	"\x1acan_receive_sensitive_data\x18\x0e \x03(\x0e2\x19.livekit.SensitivityClassR\x17canReceiveSensitiveData\"\xd1\x02\n" +
 	"\n" +
 	"ServerInfo\x125\n" +
 	"\aedition\x18\x01 \x01(\x0e2\x1b.livekit.ServerInfo.EditionR\aedition\x12\x18\n" +
@@ -4127,7 +4183,10 @@ const file_livekit_livekit_models_proto_rawDesc = "" +
 	"\x04NONE\x10\x00\x12\a\n" +
 	"\x03GCM\x10\x01\x12\n" +
 	"\n" +
-	"\x06CUSTOM\x10\x02*+\n" +
+	"\x06CUSTOM\x10\x02*2\n" +
+	"\x10SensitivityClass\x12\v\n" +
+	"\aSC_NONE\x10\x00\x12\x11\n" +
+	"\rSC_CALL_INPUT\x10\x01*+\n" +
 	"\tTrackType\x12\t\n" +
 	"\x05AUDIO\x10\x00\x12\t\n" +
 	"\x05VIDEO\x10\x01\x12\b\n" +
@@ -4221,119 +4280,121 @@ func file_livekit_livekit_models_proto_rawDescGZIP() []byte {
 	return file_livekit_livekit_models_proto_rawDescData
 }
 
-var file_livekit_livekit_models_proto_enumTypes = make([]protoimpl.EnumInfo, 22)
+var file_livekit_livekit_models_proto_enumTypes = make([]protoimpl.EnumInfo, 23)
 var file_livekit_livekit_models_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_livekit_livekit_models_proto_goTypes = []any{
-	(TrackType)(0),                                       // 0: livekit.TrackType
-	(TrackSource)(0),                                     // 1: livekit.TrackSource
-	(VideoQuality)(0),                                    // 2: livekit.VideoQuality
-	(BackupCodecPolicy)(0),                               // 3: livekit.BackupCodecPolicy
-	(ConnectionQuality)(0),                               // 4: livekit.ConnectionQuality
-	(DisconnectReason)(0),                                // 5: livekit.DisconnectReason
-	(ReconnectReason)(0),                                 // 6: livekit.ReconnectReason
-	(SubscriptionError)(0),                               // 7: livekit.SubscriptionError
-	(AudioTrackFeature)(0),                               // 8: livekit.AudioTrackFeature
-	(PacketTrailerFeature)(0),                            // 9: livekit.PacketTrailerFeature
-	(ClientConfigSetting)(0),                             // 10: livekit.ClientConfigSetting
-	(DataTrackExtensionID)(0),                            // 11: livekit.DataTrackExtensionID
-	(ClientInfo_SDK)(0),                                  // 12: livekit.ClientInfo.SDK
-	(ClientInfo_Capability)(0),                           // 13: livekit.ClientInfo.Capability
-	(ParticipantInfo_State)(0),                           // 14: livekit.ParticipantInfo.State
-	(ParticipantInfo_Kind)(0),                            // 15: livekit.ParticipantInfo.Kind
-	(ParticipantInfo_KindDetail)(0),                      // 16: livekit.ParticipantInfo.KindDetail
-	(VideoLayer_Mode)(0),                                 // 17: livekit.VideoLayer.Mode
-	(ServerInfo_Edition)(0),                              // 18: livekit.ServerInfo.Edition
-	(DataTrackFrameEncoding_WellKnownFrameEncoding)(0),   // 19: livekit.DataTrackFrameEncoding.WellKnownFrameEncoding
-	(DataTrackSchemaEncoding_WellKnownSchemaEncoding)(0), // 20: livekit.DataTrackSchemaEncoding.WellKnownSchemaEncoding
-	(Encryption_Type)(0),                                 // 21: livekit.Encryption.Type
-	(*ListUpdate)(nil),                                   // 22: livekit.ListUpdate
-	(*ClientInfo)(nil),                                   // 23: livekit.ClientInfo
-	(*Room)(nil),                                         // 24: livekit.Room
-	(*ParticipantInfo)(nil),                              // 25: livekit.ParticipantInfo
-	(*TrackInfo)(nil),                                    // 26: livekit.TrackInfo
-	(*SimulcastCodecInfo)(nil),                           // 27: livekit.SimulcastCodecInfo
-	(*VideoLayer)(nil),                                   // 28: livekit.VideoLayer
-	(*ParticipantPermission)(nil),                        // 29: livekit.ParticipantPermission
-	(*ServerInfo)(nil),                                   // 30: livekit.ServerInfo
-	(*Codec)(nil),                                        // 31: livekit.Codec
-	(*ICEServer)(nil),                                    // 32: livekit.ICEServer
-	(*ParticipantTracks)(nil),                            // 33: livekit.ParticipantTracks
-	(*SpeakerInfo)(nil),                                  // 34: livekit.SpeakerInfo
-	(*RegionSettings)(nil),                               // 35: livekit.RegionSettings
-	(*RegionInfo)(nil),                                   // 36: livekit.RegionInfo
-	(*ClientConfiguration)(nil),                          // 37: livekit.ClientConfiguration
-	(*VideoConfiguration)(nil),                           // 38: livekit.VideoConfiguration
-	(*DisabledCodecs)(nil),                               // 39: livekit.DisabledCodecs
-	(*PlayoutDelay)(nil),                                 // 40: livekit.PlayoutDelay
-	(*TimedVersion)(nil),                                 // 41: livekit.TimedVersion
-	(*DataTrackInfo)(nil),                                // 42: livekit.DataTrackInfo
-	(*DataTrackSubscriptionOptions)(nil),                 // 43: livekit.DataTrackSubscriptionOptions
-	(*DataTrackFrameEncoding)(nil),                       // 44: livekit.DataTrackFrameEncoding
-	(*DataTrackSchemaId)(nil),                            // 45: livekit.DataTrackSchemaId
-	(*DataTrackSchemaEncoding)(nil),                      // 46: livekit.DataTrackSchemaEncoding
-	(*DataTrackExtensionParticipantSid)(nil),             // 47: livekit.DataTrackExtensionParticipantSid
-	(*DataBlob)(nil),                                     // 48: livekit.DataBlob
-	(*DataBlobKey)(nil),                                  // 49: livekit.DataBlobKey
-	(*WebhookConfig)(nil),                                // 50: livekit.WebhookConfig
-	(*TokenPagination)(nil),                              // 51: livekit.TokenPagination
-	(*FilterParams)(nil),                                 // 52: livekit.FilterParams
-	(*Encryption)(nil),                                   // 53: livekit.Encryption
-	nil,                                                  // 54: livekit.ParticipantInfo.AttributesEntry
-	(*PageFeatures)(nil),                                 // 55: livekit.PageFeatures
+	(SensitivityClass)(0),                                // 0: livekit.SensitivityClass
+	(TrackType)(0),                                       // 1: livekit.TrackType
+	(TrackSource)(0),                                     // 2: livekit.TrackSource
+	(VideoQuality)(0),                                    // 3: livekit.VideoQuality
+	(BackupCodecPolicy)(0),                               // 4: livekit.BackupCodecPolicy
+	(ConnectionQuality)(0),                               // 5: livekit.ConnectionQuality
+	(DisconnectReason)(0),                                // 6: livekit.DisconnectReason
+	(ReconnectReason)(0),                                 // 7: livekit.ReconnectReason
+	(SubscriptionError)(0),                               // 8: livekit.SubscriptionError
+	(AudioTrackFeature)(0),                               // 9: livekit.AudioTrackFeature
+	(PacketTrailerFeature)(0),                            // 10: livekit.PacketTrailerFeature
+	(ClientConfigSetting)(0),                             // 11: livekit.ClientConfigSetting
+	(DataTrackExtensionID)(0),                            // 12: livekit.DataTrackExtensionID
+	(ClientInfo_SDK)(0),                                  // 13: livekit.ClientInfo.SDK
+	(ClientInfo_Capability)(0),                           // 14: livekit.ClientInfo.Capability
+	(ParticipantInfo_State)(0),                           // 15: livekit.ParticipantInfo.State
+	(ParticipantInfo_Kind)(0),                            // 16: livekit.ParticipantInfo.Kind
+	(ParticipantInfo_KindDetail)(0),                      // 17: livekit.ParticipantInfo.KindDetail
+	(VideoLayer_Mode)(0),                                 // 18: livekit.VideoLayer.Mode
+	(ServerInfo_Edition)(0),                              // 19: livekit.ServerInfo.Edition
+	(DataTrackFrameEncoding_WellKnownFrameEncoding)(0),   // 20: livekit.DataTrackFrameEncoding.WellKnownFrameEncoding
+	(DataTrackSchemaEncoding_WellKnownSchemaEncoding)(0), // 21: livekit.DataTrackSchemaEncoding.WellKnownSchemaEncoding
+	(Encryption_Type)(0),                                 // 22: livekit.Encryption.Type
+	(*ListUpdate)(nil),                                   // 23: livekit.ListUpdate
+	(*ClientInfo)(nil),                                   // 24: livekit.ClientInfo
+	(*Room)(nil),                                         // 25: livekit.Room
+	(*ParticipantInfo)(nil),                              // 26: livekit.ParticipantInfo
+	(*TrackInfo)(nil),                                    // 27: livekit.TrackInfo
+	(*SimulcastCodecInfo)(nil),                           // 28: livekit.SimulcastCodecInfo
+	(*VideoLayer)(nil),                                   // 29: livekit.VideoLayer
+	(*ParticipantPermission)(nil),                        // 30: livekit.ParticipantPermission
+	(*ServerInfo)(nil),                                   // 31: livekit.ServerInfo
+	(*Codec)(nil),                                        // 32: livekit.Codec
+	(*ICEServer)(nil),                                    // 33: livekit.ICEServer
+	(*ParticipantTracks)(nil),                            // 34: livekit.ParticipantTracks
+	(*SpeakerInfo)(nil),                                  // 35: livekit.SpeakerInfo
+	(*RegionSettings)(nil),                               // 36: livekit.RegionSettings
+	(*RegionInfo)(nil),                                   // 37: livekit.RegionInfo
+	(*ClientConfiguration)(nil),                          // 38: livekit.ClientConfiguration
+	(*VideoConfiguration)(nil),                           // 39: livekit.VideoConfiguration
+	(*DisabledCodecs)(nil),                               // 40: livekit.DisabledCodecs
+	(*PlayoutDelay)(nil),                                 // 41: livekit.PlayoutDelay
+	(*TimedVersion)(nil),                                 // 42: livekit.TimedVersion
+	(*DataTrackInfo)(nil),                                // 43: livekit.DataTrackInfo
+	(*DataTrackSubscriptionOptions)(nil),                 // 44: livekit.DataTrackSubscriptionOptions
+	(*DataTrackFrameEncoding)(nil),                       // 45: livekit.DataTrackFrameEncoding
+	(*DataTrackSchemaId)(nil),                            // 46: livekit.DataTrackSchemaId
+	(*DataTrackSchemaEncoding)(nil),                      // 47: livekit.DataTrackSchemaEncoding
+	(*DataTrackExtensionParticipantSid)(nil),             // 48: livekit.DataTrackExtensionParticipantSid
+	(*DataBlob)(nil),                                     // 49: livekit.DataBlob
+	(*DataBlobKey)(nil),                                  // 50: livekit.DataBlobKey
+	(*WebhookConfig)(nil),                                // 51: livekit.WebhookConfig
+	(*TokenPagination)(nil),                              // 52: livekit.TokenPagination
+	(*FilterParams)(nil),                                 // 53: livekit.FilterParams
+	(*Encryption)(nil),                                   // 54: livekit.Encryption
+	nil,                                                  // 55: livekit.ParticipantInfo.AttributesEntry
+	(*PageFeatures)(nil),                                 // 56: livekit.PageFeatures
 }
 var file_livekit_livekit_models_proto_depIdxs = []int32{
-	12, // 0: livekit.ClientInfo.sdk:type_name -> livekit.ClientInfo.SDK
-	13, // 1: livekit.ClientInfo.capabilities:type_name -> livekit.ClientInfo.Capability
-	31, // 2: livekit.Room.enabled_codecs:type_name -> livekit.Codec
-	41, // 3: livekit.Room.version:type_name -> livekit.TimedVersion
-	14, // 4: livekit.ParticipantInfo.state:type_name -> livekit.ParticipantInfo.State
-	26, // 5: livekit.ParticipantInfo.tracks:type_name -> livekit.TrackInfo
-	29, // 6: livekit.ParticipantInfo.permission:type_name -> livekit.ParticipantPermission
-	15, // 7: livekit.ParticipantInfo.kind:type_name -> livekit.ParticipantInfo.Kind
-	54, // 8: livekit.ParticipantInfo.attributes:type_name -> livekit.ParticipantInfo.AttributesEntry
-	5,  // 9: livekit.ParticipantInfo.disconnect_reason:type_name -> livekit.DisconnectReason
-	16, // 10: livekit.ParticipantInfo.kind_details:type_name -> livekit.ParticipantInfo.KindDetail
-	42, // 11: livekit.ParticipantInfo.data_tracks:type_name -> livekit.DataTrackInfo
-	13, // 12: livekit.ParticipantInfo.capabilities:type_name -> livekit.ClientInfo.Capability
-	0,  // 13: livekit.TrackInfo.type:type_name -> livekit.TrackType
-	1,  // 14: livekit.TrackInfo.source:type_name -> livekit.TrackSource
-	28, // 15: livekit.TrackInfo.layers:type_name -> livekit.VideoLayer
-	27, // 16: livekit.TrackInfo.codecs:type_name -> livekit.SimulcastCodecInfo
-	21, // 17: livekit.TrackInfo.encryption:type_name -> livekit.Encryption.Type
-	41, // 18: livekit.TrackInfo.version:type_name -> livekit.TimedVersion
-	8,  // 19: livekit.TrackInfo.audio_features:type_name -> livekit.AudioTrackFeature
-	3,  // 20: livekit.TrackInfo.backup_codec_policy:type_name -> livekit.BackupCodecPolicy
-	9,  // 21: livekit.TrackInfo.packet_trailer_features:type_name -> livekit.PacketTrailerFeature
-	28, // 22: livekit.SimulcastCodecInfo.layers:type_name -> livekit.VideoLayer
-	17, // 23: livekit.SimulcastCodecInfo.video_layer_mode:type_name -> livekit.VideoLayer.Mode
-	2,  // 24: livekit.VideoLayer.quality:type_name -> livekit.VideoQuality
-	1,  // 25: livekit.ParticipantPermission.can_publish_sources:type_name -> livekit.TrackSource
-	18, // 26: livekit.ServerInfo.edition:type_name -> livekit.ServerInfo.Edition
-	55, // 27: livekit.ServerInfo.page_features:type_name -> livekit.PageFeatures
-	36, // 28: livekit.RegionSettings.regions:type_name -> livekit.RegionInfo
-	38, // 29: livekit.ClientConfiguration.video:type_name -> livekit.VideoConfiguration
-	38, // 30: livekit.ClientConfiguration.screen:type_name -> livekit.VideoConfiguration
-	10, // 31: livekit.ClientConfiguration.resume_connection:type_name -> livekit.ClientConfigSetting
-	39, // 32: livekit.ClientConfiguration.disabled_codecs:type_name -> livekit.DisabledCodecs
-	10, // 33: livekit.ClientConfiguration.force_relay:type_name -> livekit.ClientConfigSetting
-	10, // 34: livekit.VideoConfiguration.hardware_encoder:type_name -> livekit.ClientConfigSetting
-	31, // 35: livekit.DisabledCodecs.codecs:type_name -> livekit.Codec
-	31, // 36: livekit.DisabledCodecs.publish:type_name -> livekit.Codec
-	21, // 37: livekit.DataTrackInfo.encryption:type_name -> livekit.Encryption.Type
-	44, // 38: livekit.DataTrackInfo.frame_encoding:type_name -> livekit.DataTrackFrameEncoding
-	45, // 39: livekit.DataTrackInfo.schema:type_name -> livekit.DataTrackSchemaId
-	19, // 40: livekit.DataTrackFrameEncoding.well_known:type_name -> livekit.DataTrackFrameEncoding.WellKnownFrameEncoding
-	46, // 41: livekit.DataTrackSchemaId.encoding:type_name -> livekit.DataTrackSchemaEncoding
-	20, // 42: livekit.DataTrackSchemaEncoding.well_known:type_name -> livekit.DataTrackSchemaEncoding.WellKnownSchemaEncoding
-	11, // 43: livekit.DataTrackExtensionParticipantSid.id:type_name -> livekit.DataTrackExtensionID
-	49, // 44: livekit.DataBlob.key:type_name -> livekit.DataBlobKey
-	45, // 45: livekit.DataBlobKey.schema_id:type_name -> livekit.DataTrackSchemaId
-	52, // 46: livekit.WebhookConfig.filter_params:type_name -> livekit.FilterParams
-	47, // [47:47] is the sub-list for method output_type
-	47, // [47:47] is the sub-list for method input_type
-	47, // [47:47] is the sub-list for extension type_name
-	47, // [47:47] is the sub-list for extension extendee
-	0,  // [0:47] is the sub-list for field type_name
+	13, // 0: livekit.ClientInfo.sdk:type_name -> livekit.ClientInfo.SDK
+	14, // 1: livekit.ClientInfo.capabilities:type_name -> livekit.ClientInfo.Capability
+	32, // 2: livekit.Room.enabled_codecs:type_name -> livekit.Codec
+	42, // 3: livekit.Room.version:type_name -> livekit.TimedVersion
+	15, // 4: livekit.ParticipantInfo.state:type_name -> livekit.ParticipantInfo.State
+	27, // 5: livekit.ParticipantInfo.tracks:type_name -> livekit.TrackInfo
+	30, // 6: livekit.ParticipantInfo.permission:type_name -> livekit.ParticipantPermission
+	16, // 7: livekit.ParticipantInfo.kind:type_name -> livekit.ParticipantInfo.Kind
+	55, // 8: livekit.ParticipantInfo.attributes:type_name -> livekit.ParticipantInfo.AttributesEntry
+	6,  // 9: livekit.ParticipantInfo.disconnect_reason:type_name -> livekit.DisconnectReason
+	17, // 10: livekit.ParticipantInfo.kind_details:type_name -> livekit.ParticipantInfo.KindDetail
+	43, // 11: livekit.ParticipantInfo.data_tracks:type_name -> livekit.DataTrackInfo
+	14, // 12: livekit.ParticipantInfo.capabilities:type_name -> livekit.ClientInfo.Capability
+	1,  // 13: livekit.TrackInfo.type:type_name -> livekit.TrackType
+	2,  // 14: livekit.TrackInfo.source:type_name -> livekit.TrackSource
+	29, // 15: livekit.TrackInfo.layers:type_name -> livekit.VideoLayer
+	28, // 16: livekit.TrackInfo.codecs:type_name -> livekit.SimulcastCodecInfo
+	22, // 17: livekit.TrackInfo.encryption:type_name -> livekit.Encryption.Type
+	42, // 18: livekit.TrackInfo.version:type_name -> livekit.TimedVersion
+	9,  // 19: livekit.TrackInfo.audio_features:type_name -> livekit.AudioTrackFeature
+	4,  // 20: livekit.TrackInfo.backup_codec_policy:type_name -> livekit.BackupCodecPolicy
+	10, // 21: livekit.TrackInfo.packet_trailer_features:type_name -> livekit.PacketTrailerFeature
+	29, // 22: livekit.SimulcastCodecInfo.layers:type_name -> livekit.VideoLayer
+	18, // 23: livekit.SimulcastCodecInfo.video_layer_mode:type_name -> livekit.VideoLayer.Mode
+	3,  // 24: livekit.VideoLayer.quality:type_name -> livekit.VideoQuality
+	2,  // 25: livekit.ParticipantPermission.can_publish_sources:type_name -> livekit.TrackSource
+	0,  // 26: livekit.ParticipantPermission.can_receive_sensitive_data:type_name -> livekit.SensitivityClass
+	19, // 27: livekit.ServerInfo.edition:type_name -> livekit.ServerInfo.Edition
+	56, // 28: livekit.ServerInfo.page_features:type_name -> livekit.PageFeatures
+	37, // 29: livekit.RegionSettings.regions:type_name -> livekit.RegionInfo
+	39, // 30: livekit.ClientConfiguration.video:type_name -> livekit.VideoConfiguration
+	39, // 31: livekit.ClientConfiguration.screen:type_name -> livekit.VideoConfiguration
+	11, // 32: livekit.ClientConfiguration.resume_connection:type_name -> livekit.ClientConfigSetting
+	40, // 33: livekit.ClientConfiguration.disabled_codecs:type_name -> livekit.DisabledCodecs
+	11, // 34: livekit.ClientConfiguration.force_relay:type_name -> livekit.ClientConfigSetting
+	11, // 35: livekit.VideoConfiguration.hardware_encoder:type_name -> livekit.ClientConfigSetting
+	32, // 36: livekit.DisabledCodecs.codecs:type_name -> livekit.Codec
+	32, // 37: livekit.DisabledCodecs.publish:type_name -> livekit.Codec
+	22, // 38: livekit.DataTrackInfo.encryption:type_name -> livekit.Encryption.Type
+	45, // 39: livekit.DataTrackInfo.frame_encoding:type_name -> livekit.DataTrackFrameEncoding
+	46, // 40: livekit.DataTrackInfo.schema:type_name -> livekit.DataTrackSchemaId
+	20, // 41: livekit.DataTrackFrameEncoding.well_known:type_name -> livekit.DataTrackFrameEncoding.WellKnownFrameEncoding
+	47, // 42: livekit.DataTrackSchemaId.encoding:type_name -> livekit.DataTrackSchemaEncoding
+	21, // 43: livekit.DataTrackSchemaEncoding.well_known:type_name -> livekit.DataTrackSchemaEncoding.WellKnownSchemaEncoding
+	12, // 44: livekit.DataTrackExtensionParticipantSid.id:type_name -> livekit.DataTrackExtensionID
+	50, // 45: livekit.DataBlob.key:type_name -> livekit.DataBlobKey
+	46, // 46: livekit.DataBlobKey.schema_id:type_name -> livekit.DataTrackSchemaId
+	53, // 47: livekit.WebhookConfig.filter_params:type_name -> livekit.FilterParams
+	48, // [48:48] is the sub-list for method output_type
+	48, // [48:48] is the sub-list for method input_type
+	48, // [48:48] is the sub-list for extension type_name
+	48, // [48:48] is the sub-list for extension extendee
+	0,  // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_livekit_livekit_models_proto_init() }
@@ -4361,7 +4422,7 @@ func file_livekit_livekit_models_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_livekit_livekit_models_proto_rawDesc), len(file_livekit_livekit_models_proto_rawDesc)),
-			NumEnums:      22,
+			NumEnums:      23,
 			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   0,

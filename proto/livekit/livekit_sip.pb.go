@@ -666,7 +666,7 @@ func (x SIPTrunkInfo_TrunkKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SIPTrunkInfo_TrunkKind.Descriptor instead.
 func (SIPTrunkInfo_TrunkKind) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{34, 0}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{36, 0}
 }
 
 // Options that this server does not implement. Their fields are not declared.
@@ -1199,6 +1199,7 @@ type SIPDispatchRuleInfo struct {
 	CreatedAt       *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
 	UpdatedAt       *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=updated_at,json=updatedAt,proto3" json:"updated_at,omitempty"`
 	Media           *SIPMediaConfig        `protobuf:"bytes,16,opt,name=media,proto3" json:"media,omitempty"`
+	AgentSplit      *SIPAgentSplit         `protobuf:"bytes,17,opt,name=agent_split,json=agentSplit,proto3" json:"agent_split,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1346,6 +1347,110 @@ func (x *SIPDispatchRuleInfo) GetMedia() *SIPMediaConfig {
 	return nil
 }
 
+func (x *SIPDispatchRuleInfo) GetAgentSplit() *SIPAgentSplit {
+	if x != nil {
+		return x.AgentSplit
+	}
+	return nil
+}
+
+// Each room that a rule creates gets one of these agents, drawn in proportion to their weights.
+type SIPAgentSplit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Targets       []*SIPAgentSplitTarget `protobuf:"bytes,1,rep,name=targets,proto3" json:"targets,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SIPAgentSplit) Reset() {
+	*x = SIPAgentSplit{}
+	mi := &file_livekit_livekit_sip_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SIPAgentSplit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SIPAgentSplit) ProtoMessage() {}
+
+func (x *SIPAgentSplit) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_livekit_sip_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SIPAgentSplit.ProtoReflect.Descriptor instead.
+func (*SIPAgentSplit) Descriptor() ([]byte, []int) {
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *SIPAgentSplit) GetTargets() []*SIPAgentSplitTarget {
+	if x != nil {
+		return x.Targets
+	}
+	return nil
+}
+
+type SIPAgentSplitTarget struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Agent         *RoomAgentDispatch     `protobuf:"bytes,1,opt,name=agent,proto3" json:"agent,omitempty"`
+	Weight        uint32                 `protobuf:"varint,2,opt,name=weight,proto3" json:"weight,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SIPAgentSplitTarget) Reset() {
+	*x = SIPAgentSplitTarget{}
+	mi := &file_livekit_livekit_sip_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SIPAgentSplitTarget) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SIPAgentSplitTarget) ProtoMessage() {}
+
+func (x *SIPAgentSplitTarget) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_livekit_sip_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SIPAgentSplitTarget.ProtoReflect.Descriptor instead.
+func (*SIPAgentSplitTarget) Descriptor() ([]byte, []int) {
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *SIPAgentSplitTarget) GetAgent() *RoomAgentDispatch {
+	if x != nil {
+		return x.Agent
+	}
+	return nil
+}
+
+func (x *SIPAgentSplitTarget) GetWeight() uint32 {
+	if x != nil {
+		return x.Weight
+	}
+	return 0
+}
+
 // Newer clients set dispatch_rule. Older clients set the fields that precede it instead.
 type CreateSIPDispatchRuleRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1374,7 +1479,7 @@ type CreateSIPDispatchRuleRequest struct {
 
 func (x *CreateSIPDispatchRuleRequest) Reset() {
 	*x = CreateSIPDispatchRuleRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[10]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1386,7 +1491,7 @@ func (x *CreateSIPDispatchRuleRequest) String() string {
 func (*CreateSIPDispatchRuleRequest) ProtoMessage() {}
 
 func (x *CreateSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[10]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1399,7 +1504,7 @@ func (x *CreateSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSIPDispatchRuleRequest.ProtoReflect.Descriptor instead.
 func (*CreateSIPDispatchRuleRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{10}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{12}
 }
 
 // Deprecated: Marked as deprecated in livekit/livekit_sip.proto.
@@ -1491,7 +1596,7 @@ type Pagination struct {
 
 func (x *Pagination) Reset() {
 	*x = Pagination{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[11]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1503,7 +1608,7 @@ func (x *Pagination) String() string {
 func (*Pagination) ProtoMessage() {}
 
 func (x *Pagination) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[11]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1516,7 +1621,7 @@ func (x *Pagination) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pagination.ProtoReflect.Descriptor instead.
 func (*Pagination) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{11}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Pagination) GetAfterId() string {
@@ -1544,7 +1649,7 @@ type ListSIPDispatchRuleRequest struct {
 
 func (x *ListSIPDispatchRuleRequest) Reset() {
 	*x = ListSIPDispatchRuleRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[12]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1556,7 +1661,7 @@ func (x *ListSIPDispatchRuleRequest) String() string {
 func (*ListSIPDispatchRuleRequest) ProtoMessage() {}
 
 func (x *ListSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[12]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1569,7 +1674,7 @@ func (x *ListSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPDispatchRuleRequest.ProtoReflect.Descriptor instead.
 func (*ListSIPDispatchRuleRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{12}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ListSIPDispatchRuleRequest) GetDispatchRuleIds() []string {
@@ -1602,7 +1707,7 @@ type ListSIPDispatchRuleResponse struct {
 
 func (x *ListSIPDispatchRuleResponse) Reset() {
 	*x = ListSIPDispatchRuleResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[13]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1614,7 +1719,7 @@ func (x *ListSIPDispatchRuleResponse) String() string {
 func (*ListSIPDispatchRuleResponse) ProtoMessage() {}
 
 func (x *ListSIPDispatchRuleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[13]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1627,7 +1732,7 @@ func (x *ListSIPDispatchRuleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPDispatchRuleResponse.ProtoReflect.Descriptor instead.
 func (*ListSIPDispatchRuleResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{13}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListSIPDispatchRuleResponse) GetItems() []*SIPDispatchRuleInfo {
@@ -1646,7 +1751,7 @@ type DeleteSIPDispatchRuleRequest struct {
 
 func (x *DeleteSIPDispatchRuleRequest) Reset() {
 	*x = DeleteSIPDispatchRuleRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[14]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1658,7 +1763,7 @@ func (x *DeleteSIPDispatchRuleRequest) String() string {
 func (*DeleteSIPDispatchRuleRequest) ProtoMessage() {}
 
 func (x *DeleteSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[14]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1671,7 +1776,7 @@ func (x *DeleteSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSIPDispatchRuleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSIPDispatchRuleRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{14}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DeleteSIPDispatchRuleRequest) GetSipDispatchRuleId() string {
@@ -1695,7 +1800,7 @@ type UpdateSIPDispatchRuleRequest struct {
 
 func (x *UpdateSIPDispatchRuleRequest) Reset() {
 	*x = UpdateSIPDispatchRuleRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[15]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1707,7 +1812,7 @@ func (x *UpdateSIPDispatchRuleRequest) String() string {
 func (*UpdateSIPDispatchRuleRequest) ProtoMessage() {}
 
 func (x *UpdateSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[15]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1720,7 +1825,7 @@ func (x *UpdateSIPDispatchRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSIPDispatchRuleRequest.ProtoReflect.Descriptor instead.
 func (*UpdateSIPDispatchRuleRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{15}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *UpdateSIPDispatchRuleRequest) GetSipDispatchRuleId() string {
@@ -1788,7 +1893,7 @@ type SIPDispatchRuleUpdate struct {
 
 func (x *SIPDispatchRuleUpdate) Reset() {
 	*x = SIPDispatchRuleUpdate{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[16]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1800,7 +1905,7 @@ func (x *SIPDispatchRuleUpdate) String() string {
 func (*SIPDispatchRuleUpdate) ProtoMessage() {}
 
 func (x *SIPDispatchRuleUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[16]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1813,7 +1918,7 @@ func (x *SIPDispatchRuleUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPDispatchRuleUpdate.ProtoReflect.Descriptor instead.
 func (*SIPDispatchRuleUpdate) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{16}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SIPDispatchRuleUpdate) GetTrunkIds() *ListUpdate {
@@ -1884,18 +1989,19 @@ type SIPInboundTrunkInfo struct {
 	AttributesToHeaders map[string]string      `protobuf:"bytes,14,rep,name=attributes_to_headers,json=attributesToHeaders,proto3" json:"attributes_to_headers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	IncludeHeaders      SIPHeaderOptions       `protobuf:"varint,15,opt,name=include_headers,json=includeHeaders,proto3,enum=livekit.SIPHeaderOptions" json:"include_headers,omitempty"`
 	// Deprecated: Marked as deprecated in livekit/livekit_sip.proto.
-	MediaEncryption SIPMediaEncryption     `protobuf:"varint,16,opt,name=media_encryption,json=mediaEncryption,proto3,enum=livekit.SIPMediaEncryption" json:"media_encryption,omitempty"`
-	CreatedAt       *timestamppb.Timestamp `protobuf:"bytes,17,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
-	UpdatedAt       *timestamppb.Timestamp `protobuf:"bytes,18,opt,name=updated_at,json=updatedAt,proto3" json:"updated_at,omitempty"`
-	AuthRealm       string                 `protobuf:"bytes,19,opt,name=auth_realm,json=authRealm,proto3" json:"auth_realm,omitempty"`
-	Media           *SIPMediaConfig        `protobuf:"bytes,20,opt,name=media,proto3" json:"media,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	MediaEncryption      SIPMediaEncryption     `protobuf:"varint,16,opt,name=media_encryption,json=mediaEncryption,proto3,enum=livekit.SIPMediaEncryption" json:"media_encryption,omitempty"`
+	CreatedAt            *timestamppb.Timestamp `protobuf:"bytes,17,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
+	UpdatedAt            *timestamppb.Timestamp `protobuf:"bytes,18,opt,name=updated_at,json=updatedAt,proto3" json:"updated_at,omitempty"`
+	AuthRealm            string                 `protobuf:"bytes,19,opt,name=auth_realm,json=authRealm,proto3" json:"auth_realm,omitempty"`
+	Media                *SIPMediaConfig        `protobuf:"bytes,20,opt,name=media,proto3" json:"media,omitempty"`
+	RingingTimeoutStatus SIPStatusCode          `protobuf:"varint,21,opt,name=ringing_timeout_status,json=ringingTimeoutStatus,proto3,enum=livekit.SIPStatusCode" json:"ringing_timeout_status,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *SIPInboundTrunkInfo) Reset() {
 	*x = SIPInboundTrunkInfo{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[17]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1907,7 +2013,7 @@ func (x *SIPInboundTrunkInfo) String() string {
 func (*SIPInboundTrunkInfo) ProtoMessage() {}
 
 func (x *SIPInboundTrunkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[17]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1920,7 +2026,7 @@ func (x *SIPInboundTrunkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPInboundTrunkInfo.ProtoReflect.Descriptor instead.
 func (*SIPInboundTrunkInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{17}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SIPInboundTrunkInfo) GetSipTrunkId() string {
@@ -2064,6 +2170,13 @@ func (x *SIPInboundTrunkInfo) GetMedia() *SIPMediaConfig {
 	return nil
 }
 
+func (x *SIPInboundTrunkInfo) GetRingingTimeoutStatus() SIPStatusCode {
+	if x != nil {
+		return x.RingingTimeoutStatus
+	}
+	return SIPStatusCode_SIP_STATUS_UNKNOWN
+}
+
 type CreateSIPInboundTrunkRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Trunk         *SIPInboundTrunkInfo   `protobuf:"bytes,1,opt,name=trunk,proto3" json:"trunk,omitempty"`
@@ -2073,7 +2186,7 @@ type CreateSIPInboundTrunkRequest struct {
 
 func (x *CreateSIPInboundTrunkRequest) Reset() {
 	*x = CreateSIPInboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[18]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2085,7 +2198,7 @@ func (x *CreateSIPInboundTrunkRequest) String() string {
 func (*CreateSIPInboundTrunkRequest) ProtoMessage() {}
 
 func (x *CreateSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[18]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2098,7 +2211,7 @@ func (x *CreateSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSIPInboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*CreateSIPInboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{18}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CreateSIPInboundTrunkRequest) GetTrunk() *SIPInboundTrunkInfo {
@@ -2122,7 +2235,7 @@ type UpdateSIPInboundTrunkRequest struct {
 
 func (x *UpdateSIPInboundTrunkRequest) Reset() {
 	*x = UpdateSIPInboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[19]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2134,7 +2247,7 @@ func (x *UpdateSIPInboundTrunkRequest) String() string {
 func (*UpdateSIPInboundTrunkRequest) ProtoMessage() {}
 
 func (x *UpdateSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[19]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2147,7 +2260,7 @@ func (x *UpdateSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSIPInboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*UpdateSIPInboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{19}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *UpdateSIPInboundTrunkRequest) GetSipTrunkId() string {
@@ -2218,7 +2331,7 @@ type SIPInboundTrunkUpdate struct {
 
 func (x *SIPInboundTrunkUpdate) Reset() {
 	*x = SIPInboundTrunkUpdate{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[20]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2230,7 +2343,7 @@ func (x *SIPInboundTrunkUpdate) String() string {
 func (*SIPInboundTrunkUpdate) ProtoMessage() {}
 
 func (x *SIPInboundTrunkUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[20]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2243,7 +2356,7 @@ func (x *SIPInboundTrunkUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPInboundTrunkUpdate.ProtoReflect.Descriptor instead.
 func (*SIPInboundTrunkUpdate) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{20}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SIPInboundTrunkUpdate) GetNumbers() *ListUpdate {
@@ -2326,7 +2439,7 @@ type GetSIPInboundTrunkRequest struct {
 
 func (x *GetSIPInboundTrunkRequest) Reset() {
 	*x = GetSIPInboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[21]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2338,7 +2451,7 @@ func (x *GetSIPInboundTrunkRequest) String() string {
 func (*GetSIPInboundTrunkRequest) ProtoMessage() {}
 
 func (x *GetSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[21]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2351,7 +2464,7 @@ func (x *GetSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSIPInboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*GetSIPInboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{21}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GetSIPInboundTrunkRequest) GetSipTrunkId() string {
@@ -2370,7 +2483,7 @@ type GetSIPInboundTrunkResponse struct {
 
 func (x *GetSIPInboundTrunkResponse) Reset() {
 	*x = GetSIPInboundTrunkResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[22]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2382,7 +2495,7 @@ func (x *GetSIPInboundTrunkResponse) String() string {
 func (*GetSIPInboundTrunkResponse) ProtoMessage() {}
 
 func (x *GetSIPInboundTrunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[22]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2395,7 +2508,7 @@ func (x *GetSIPInboundTrunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSIPInboundTrunkResponse.ProtoReflect.Descriptor instead.
 func (*GetSIPInboundTrunkResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{22}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *GetSIPInboundTrunkResponse) GetTrunk() *SIPInboundTrunkInfo {
@@ -2416,7 +2529,7 @@ type ListSIPInboundTrunkRequest struct {
 
 func (x *ListSIPInboundTrunkRequest) Reset() {
 	*x = ListSIPInboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[23]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2428,7 +2541,7 @@ func (x *ListSIPInboundTrunkRequest) String() string {
 func (*ListSIPInboundTrunkRequest) ProtoMessage() {}
 
 func (x *ListSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[23]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2441,7 +2554,7 @@ func (x *ListSIPInboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPInboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*ListSIPInboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{23}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListSIPInboundTrunkRequest) GetTrunkIds() []string {
@@ -2474,7 +2587,7 @@ type ListSIPInboundTrunkResponse struct {
 
 func (x *ListSIPInboundTrunkResponse) Reset() {
 	*x = ListSIPInboundTrunkResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[24]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2486,7 +2599,7 @@ func (x *ListSIPInboundTrunkResponse) String() string {
 func (*ListSIPInboundTrunkResponse) ProtoMessage() {}
 
 func (x *ListSIPInboundTrunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[24]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2499,7 +2612,7 @@ func (x *ListSIPInboundTrunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPInboundTrunkResponse.ProtoReflect.Descriptor instead.
 func (*ListSIPInboundTrunkResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{24}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListSIPInboundTrunkResponse) GetItems() []*SIPInboundTrunkInfo {
@@ -2518,7 +2631,7 @@ type DeleteSIPTrunkRequest struct {
 
 func (x *DeleteSIPTrunkRequest) Reset() {
 	*x = DeleteSIPTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[25]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2530,7 +2643,7 @@ func (x *DeleteSIPTrunkRequest) String() string {
 func (*DeleteSIPTrunkRequest) ProtoMessage() {}
 
 func (x *DeleteSIPTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[25]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2543,7 +2656,7 @@ func (x *DeleteSIPTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSIPTrunkRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSIPTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{25}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DeleteSIPTrunkRequest) GetSipTrunkId() string {
@@ -2580,7 +2693,7 @@ type SIPOutboundTrunkInfo struct {
 
 func (x *SIPOutboundTrunkInfo) Reset() {
 	*x = SIPOutboundTrunkInfo{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[26]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2592,7 +2705,7 @@ func (x *SIPOutboundTrunkInfo) String() string {
 func (*SIPOutboundTrunkInfo) ProtoMessage() {}
 
 func (x *SIPOutboundTrunkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[26]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2605,7 +2718,7 @@ func (x *SIPOutboundTrunkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPOutboundTrunkInfo.ProtoReflect.Descriptor instead.
 func (*SIPOutboundTrunkInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{26}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SIPOutboundTrunkInfo) GetSipTrunkId() string {
@@ -2744,7 +2857,7 @@ type CreateSIPOutboundTrunkRequest struct {
 
 func (x *CreateSIPOutboundTrunkRequest) Reset() {
 	*x = CreateSIPOutboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[27]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2756,7 +2869,7 @@ func (x *CreateSIPOutboundTrunkRequest) String() string {
 func (*CreateSIPOutboundTrunkRequest) ProtoMessage() {}
 
 func (x *CreateSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[27]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2769,7 +2882,7 @@ func (x *CreateSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSIPOutboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*CreateSIPOutboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{27}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *CreateSIPOutboundTrunkRequest) GetTrunk() *SIPOutboundTrunkInfo {
@@ -2793,7 +2906,7 @@ type UpdateSIPOutboundTrunkRequest struct {
 
 func (x *UpdateSIPOutboundTrunkRequest) Reset() {
 	*x = UpdateSIPOutboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[28]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2805,7 +2918,7 @@ func (x *UpdateSIPOutboundTrunkRequest) String() string {
 func (*UpdateSIPOutboundTrunkRequest) ProtoMessage() {}
 
 func (x *UpdateSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[28]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2818,7 +2931,7 @@ func (x *UpdateSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSIPOutboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*UpdateSIPOutboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{28}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *UpdateSIPOutboundTrunkRequest) GetSipTrunkId() string {
@@ -2890,7 +3003,7 @@ type SIPOutboundTrunkUpdate struct {
 
 func (x *SIPOutboundTrunkUpdate) Reset() {
 	*x = SIPOutboundTrunkUpdate{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[29]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2902,7 +3015,7 @@ func (x *SIPOutboundTrunkUpdate) String() string {
 func (*SIPOutboundTrunkUpdate) ProtoMessage() {}
 
 func (x *SIPOutboundTrunkUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[29]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2915,7 +3028,7 @@ func (x *SIPOutboundTrunkUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPOutboundTrunkUpdate.ProtoReflect.Descriptor instead.
 func (*SIPOutboundTrunkUpdate) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{29}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SIPOutboundTrunkUpdate) GetAddress() string {
@@ -3005,7 +3118,7 @@ type GetSIPOutboundTrunkRequest struct {
 
 func (x *GetSIPOutboundTrunkRequest) Reset() {
 	*x = GetSIPOutboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[30]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3017,7 +3130,7 @@ func (x *GetSIPOutboundTrunkRequest) String() string {
 func (*GetSIPOutboundTrunkRequest) ProtoMessage() {}
 
 func (x *GetSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[30]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3030,7 +3143,7 @@ func (x *GetSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSIPOutboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*GetSIPOutboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{30}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GetSIPOutboundTrunkRequest) GetSipTrunkId() string {
@@ -3049,7 +3162,7 @@ type GetSIPOutboundTrunkResponse struct {
 
 func (x *GetSIPOutboundTrunkResponse) Reset() {
 	*x = GetSIPOutboundTrunkResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[31]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3061,7 +3174,7 @@ func (x *GetSIPOutboundTrunkResponse) String() string {
 func (*GetSIPOutboundTrunkResponse) ProtoMessage() {}
 
 func (x *GetSIPOutboundTrunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[31]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3074,7 +3187,7 @@ func (x *GetSIPOutboundTrunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSIPOutboundTrunkResponse.ProtoReflect.Descriptor instead.
 func (*GetSIPOutboundTrunkResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{31}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GetSIPOutboundTrunkResponse) GetTrunk() *SIPOutboundTrunkInfo {
@@ -3095,7 +3208,7 @@ type ListSIPOutboundTrunkRequest struct {
 
 func (x *ListSIPOutboundTrunkRequest) Reset() {
 	*x = ListSIPOutboundTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[32]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3107,7 +3220,7 @@ func (x *ListSIPOutboundTrunkRequest) String() string {
 func (*ListSIPOutboundTrunkRequest) ProtoMessage() {}
 
 func (x *ListSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[32]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3120,7 +3233,7 @@ func (x *ListSIPOutboundTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPOutboundTrunkRequest.ProtoReflect.Descriptor instead.
 func (*ListSIPOutboundTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{32}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListSIPOutboundTrunkRequest) GetTrunkIds() []string {
@@ -3153,7 +3266,7 @@ type ListSIPOutboundTrunkResponse struct {
 
 func (x *ListSIPOutboundTrunkResponse) Reset() {
 	*x = ListSIPOutboundTrunkResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[33]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3165,7 +3278,7 @@ func (x *ListSIPOutboundTrunkResponse) String() string {
 func (*ListSIPOutboundTrunkResponse) ProtoMessage() {}
 
 func (x *ListSIPOutboundTrunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[33]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3178,7 +3291,7 @@ func (x *ListSIPOutboundTrunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPOutboundTrunkResponse.ProtoReflect.Descriptor instead.
 func (*ListSIPOutboundTrunkResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{33}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListSIPOutboundTrunkResponse) GetItems() []*SIPOutboundTrunkInfo {
@@ -3208,7 +3321,7 @@ type SIPTrunkInfo struct {
 
 func (x *SIPTrunkInfo) Reset() {
 	*x = SIPTrunkInfo{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[34]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3220,7 +3333,7 @@ func (x *SIPTrunkInfo) String() string {
 func (*SIPTrunkInfo) ProtoMessage() {}
 
 func (x *SIPTrunkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[34]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3233,7 +3346,7 @@ func (x *SIPTrunkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPTrunkInfo.ProtoReflect.Descriptor instead.
 func (*SIPTrunkInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{34}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SIPTrunkInfo) GetSipTrunkId() string {
@@ -3322,7 +3435,7 @@ type ListSIPTrunkRequest struct {
 
 func (x *ListSIPTrunkRequest) Reset() {
 	*x = ListSIPTrunkRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[35]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3334,7 +3447,7 @@ func (x *ListSIPTrunkRequest) String() string {
 func (*ListSIPTrunkRequest) ProtoMessage() {}
 
 func (x *ListSIPTrunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[35]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3347,7 +3460,7 @@ func (x *ListSIPTrunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPTrunkRequest.ProtoReflect.Descriptor instead.
 func (*ListSIPTrunkRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{35}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListSIPTrunkRequest) GetPage() *Pagination {
@@ -3366,7 +3479,7 @@ type ListSIPTrunkResponse struct {
 
 func (x *ListSIPTrunkResponse) Reset() {
 	*x = ListSIPTrunkResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[36]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3378,7 +3491,7 @@ func (x *ListSIPTrunkResponse) String() string {
 func (*ListSIPTrunkResponse) ProtoMessage() {}
 
 func (x *ListSIPTrunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[36]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3391,7 +3504,7 @@ func (x *ListSIPTrunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSIPTrunkResponse.ProtoReflect.Descriptor instead.
 func (*ListSIPTrunkResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{36}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListSIPTrunkResponse) GetItems() []*SIPTrunkInfo {
@@ -3418,7 +3531,7 @@ type SIPOutboundConfig struct {
 
 func (x *SIPOutboundConfig) Reset() {
 	*x = SIPOutboundConfig{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[37]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3430,7 +3543,7 @@ func (x *SIPOutboundConfig) String() string {
 func (*SIPOutboundConfig) ProtoMessage() {}
 
 func (x *SIPOutboundConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[37]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3443,7 +3556,7 @@ func (x *SIPOutboundConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPOutboundConfig.ProtoReflect.Descriptor instead.
 func (*SIPOutboundConfig) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{37}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *SIPOutboundConfig) GetHostname() string {
@@ -3543,7 +3656,7 @@ type CreateSIPParticipantRequest struct {
 
 func (x *CreateSIPParticipantRequest) Reset() {
 	*x = CreateSIPParticipantRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[38]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3555,7 +3668,7 @@ func (x *CreateSIPParticipantRequest) String() string {
 func (*CreateSIPParticipantRequest) ProtoMessage() {}
 
 func (x *CreateSIPParticipantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[38]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3568,7 +3681,7 @@ func (x *CreateSIPParticipantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSIPParticipantRequest.ProtoReflect.Descriptor instead.
 func (*CreateSIPParticipantRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{38}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CreateSIPParticipantRequest) GetSipTrunkId() string {
@@ -3789,7 +3902,7 @@ type SIPParticipantInfo struct {
 
 func (x *SIPParticipantInfo) Reset() {
 	*x = SIPParticipantInfo{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[39]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3801,7 +3914,7 @@ func (x *SIPParticipantInfo) String() string {
 func (*SIPParticipantInfo) ProtoMessage() {}
 
 func (x *SIPParticipantInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[39]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3814,7 +3927,7 @@ func (x *SIPParticipantInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPParticipantInfo.ProtoReflect.Descriptor instead.
 func (*SIPParticipantInfo) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{39}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SIPParticipantInfo) GetParticipantId() string {
@@ -3862,7 +3975,7 @@ type TransferSIPParticipantRequest struct {
 
 func (x *TransferSIPParticipantRequest) Reset() {
 	*x = TransferSIPParticipantRequest{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[40]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3874,7 +3987,7 @@ func (x *TransferSIPParticipantRequest) String() string {
 func (*TransferSIPParticipantRequest) ProtoMessage() {}
 
 func (x *TransferSIPParticipantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[40]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3887,7 +4000,7 @@ func (x *TransferSIPParticipantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferSIPParticipantRequest.ProtoReflect.Descriptor instead.
 func (*TransferSIPParticipantRequest) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{40}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *TransferSIPParticipantRequest) GetParticipantIdentity() string {
@@ -3952,7 +4065,7 @@ type TransferSIPParticipantResponse struct {
 
 func (x *TransferSIPParticipantResponse) Reset() {
 	*x = TransferSIPParticipantResponse{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[41]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3964,7 +4077,7 @@ func (x *TransferSIPParticipantResponse) String() string {
 func (*TransferSIPParticipantResponse) ProtoMessage() {}
 
 func (x *TransferSIPParticipantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[41]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3977,7 +4090,7 @@ func (x *TransferSIPParticipantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferSIPParticipantResponse.ProtoReflect.Descriptor instead.
 func (*TransferSIPParticipantResponse) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{41}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *TransferSIPParticipantResponse) GetTransferId() string {
@@ -4020,7 +4133,7 @@ type SIPTransferError struct {
 
 func (x *SIPTransferError) Reset() {
 	*x = SIPTransferError{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[42]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4032,7 +4145,7 @@ func (x *SIPTransferError) String() string {
 func (*SIPTransferError) ProtoMessage() {}
 
 func (x *SIPTransferError) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[42]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4045,7 +4158,7 @@ func (x *SIPTransferError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPTransferError.ProtoReflect.Descriptor instead.
 func (*SIPTransferError) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{42}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SIPTransferError) GetTransferId() string {
@@ -4080,7 +4193,7 @@ type SIPStatus struct {
 
 func (x *SIPStatus) Reset() {
 	*x = SIPStatus{}
-	mi := &file_livekit_livekit_sip_proto_msgTypes[43]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4092,7 +4205,7 @@ func (x *SIPStatus) String() string {
 func (*SIPStatus) ProtoMessage() {}
 
 func (x *SIPStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_livekit_sip_proto_msgTypes[43]
+	mi := &file_livekit_livekit_sip_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4105,7 +4218,7 @@ func (x *SIPStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SIPStatus.ProtoReflect.Descriptor instead.
 func (*SIPStatus) Descriptor() ([]byte, []int) {
-	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{43}
+	return file_livekit_livekit_sip_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SIPStatus) GetCode() SIPStatusCode {
@@ -4126,7 +4239,7 @@ var File_livekit_livekit_sip_proto protoreflect.FileDescriptor
 
 const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"\n" +
-	"\x19livekit/livekit_sip.proto\x12\alivekit\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1clivekit/livekit_models.proto\x1a\x1alivekit/livekit_room.proto\"\r\n" +
+	"\x19livekit/livekit_sip.proto\x12\alivekit\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1blivekit/livekit_agent.proto\x1a\x1clivekit/livekit_models.proto\x1a\x1alivekit/livekit_room.proto\"\r\n" +
 	"\vDestination\"\x0e\n" +
 	"\fSIPNamedDest\"\x10\n" +
 	"\x0eSIPRequestDest\"\xa1\x02\n" +
@@ -4160,7 +4273,7 @@ const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"\rmedia_timeout\x18\x04 \x01(\v2\x19.google.protobuf.DurationH\x01R\fmediaTimeout\x88\x01\x01\x123\n" +
 	"\x16drop_audio_during_dtmf\x18\x05 \x01(\bR\x13dropAudioDuringDtmfB\r\n" +
 	"\v_encryptionB\x10\n" +
-	"\x0e_media_timeout\"\xb1\x06\n" +
+	"\x0e_media_timeout\"\xea\x06\n" +
 	"\x13SIPDispatchRuleInfo\x12/\n" +
 	"\x14sip_dispatch_rule_id\x18\x01 \x01(\tR\x11sipDispatchRuleId\x12,\n" +
 	"\x04rule\x18\x02 \x01(\v2\x18.livekit.SIPDispatchRuleR\x04rule\x12\x1b\n" +
@@ -4184,10 +4297,17 @@ const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"created_at\x18\x0e \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAt\x129\n" +
 	"\n" +
 	"updated_at\x18\x0f \x01(\v2\x1a.google.protobuf.TimestampR\tupdatedAt\x12-\n" +
-	"\x05media\x18\x10 \x01(\v2\x17.livekit.SIPMediaConfigR\x05media\x1a=\n" +
+	"\x05media\x18\x10 \x01(\v2\x17.livekit.SIPMediaConfigR\x05media\x127\n" +
+	"\vagent_split\x18\x11 \x01(\v2\x16.livekit.SIPAgentSplitR\n" +
+	"agentSplit\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc9\x04\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"G\n" +
+	"\rSIPAgentSplit\x126\n" +
+	"\atargets\x18\x01 \x03(\v2\x1c.livekit.SIPAgentSplitTargetR\atargets\"_\n" +
+	"\x13SIPAgentSplitTarget\x120\n" +
+	"\x05agent\x18\x01 \x01(\v2\x1a.livekit.RoomAgentDispatchR\x05agent\x12\x16\n" +
+	"\x06weight\x18\x02 \x01(\rR\x06weight\"\xc9\x04\n" +
 	"\x1cCreateSIPDispatchRuleRequest\x120\n" +
 	"\x04rule\x18\x01 \x01(\v2\x18.livekit.SIPDispatchRuleB\x02\x18\x01R\x04rule\x12\x1f\n" +
 	"\ttrunk_ids\x18\x02 \x03(\tB\x02\x18\x01R\btrunkIds\x12.\n" +
@@ -4239,7 +4359,7 @@ const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
 	"\x05_nameB\v\n" +
 	"\t_metadataB\x13\n" +
-	"\x11_media_encryption\"\x92\n" +
+	"\x11_media_encryption\"\xda\n" +
 	"\n" +
 	"\x13SIPInboundTrunkInfo\x12 \n" +
 	"\fsip_trunk_id\x18\x01 \x01(\tR\n" +
@@ -4266,7 +4386,8 @@ const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"updated_at\x18\x12 \x01(\v2\x1a.google.protobuf.TimestampR\tupdatedAt\x12\x1d\n" +
 	"\n" +
 	"auth_realm\x18\x13 \x01(\tR\tauthRealm\x12-\n" +
-	"\x05media\x18\x14 \x01(\v2\x17.livekit.SIPMediaConfigR\x05media\x1a:\n" +
+	"\x05media\x18\x14 \x01(\v2\x17.livekit.SIPMediaConfigR\x05media\x12L\n" +
+	"\x16ringing_timeout_status\x18\x15 \x01(\x0e2\x16.livekit.SIPStatusCodeR\x14ringingTimeoutStatus\x1a:\n" +
 	"\fHeadersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1aF\n" +
@@ -4275,7 +4396,7 @@ const file_livekit_livekit_sip_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1aF\n" +
 	"\x18AttributesToHeadersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x15\x10\x16\"R\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"R\n" +
 	"\x1cCreateSIPInboundTrunkRequest\x122\n" +
 	"\x05trunk\x18\x01 \x01(\v2\x1c.livekit.SIPInboundTrunkInfoR\x05trunk\"\xbe\x01\n" +
 	"\x1cUpdateSIPInboundTrunkRequest\x12 \n" +
@@ -4629,7 +4750,7 @@ func file_livekit_livekit_sip_proto_rawDescGZIP() []byte {
 }
 
 var file_livekit_livekit_sip_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_livekit_livekit_sip_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+var file_livekit_livekit_sip_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_livekit_livekit_sip_proto_goTypes = []any{
 	(SIPMediaEncryption)(0),                // 0: livekit.SIPMediaEncryption
 	(SIPHeaderOptions)(0),                  // 1: livekit.SIPHeaderOptions
@@ -4649,58 +4770,61 @@ var file_livekit_livekit_sip_proto_goTypes = []any{
 	(*SIPCodec)(nil),                       // 15: livekit.SIPCodec
 	(*SIPMediaConfig)(nil),                 // 16: livekit.SIPMediaConfig
 	(*SIPDispatchRuleInfo)(nil),            // 17: livekit.SIPDispatchRuleInfo
-	(*CreateSIPDispatchRuleRequest)(nil),   // 18: livekit.CreateSIPDispatchRuleRequest
-	(*Pagination)(nil),                     // 19: livekit.Pagination
-	(*ListSIPDispatchRuleRequest)(nil),     // 20: livekit.ListSIPDispatchRuleRequest
-	(*ListSIPDispatchRuleResponse)(nil),    // 21: livekit.ListSIPDispatchRuleResponse
-	(*DeleteSIPDispatchRuleRequest)(nil),   // 22: livekit.DeleteSIPDispatchRuleRequest
-	(*UpdateSIPDispatchRuleRequest)(nil),   // 23: livekit.UpdateSIPDispatchRuleRequest
-	(*SIPDispatchRuleUpdate)(nil),          // 24: livekit.SIPDispatchRuleUpdate
-	(*SIPInboundTrunkInfo)(nil),            // 25: livekit.SIPInboundTrunkInfo
-	(*CreateSIPInboundTrunkRequest)(nil),   // 26: livekit.CreateSIPInboundTrunkRequest
-	(*UpdateSIPInboundTrunkRequest)(nil),   // 27: livekit.UpdateSIPInboundTrunkRequest
-	(*SIPInboundTrunkUpdate)(nil),          // 28: livekit.SIPInboundTrunkUpdate
-	(*GetSIPInboundTrunkRequest)(nil),      // 29: livekit.GetSIPInboundTrunkRequest
-	(*GetSIPInboundTrunkResponse)(nil),     // 30: livekit.GetSIPInboundTrunkResponse
-	(*ListSIPInboundTrunkRequest)(nil),     // 31: livekit.ListSIPInboundTrunkRequest
-	(*ListSIPInboundTrunkResponse)(nil),    // 32: livekit.ListSIPInboundTrunkResponse
-	(*DeleteSIPTrunkRequest)(nil),          // 33: livekit.DeleteSIPTrunkRequest
-	(*SIPOutboundTrunkInfo)(nil),           // 34: livekit.SIPOutboundTrunkInfo
-	(*CreateSIPOutboundTrunkRequest)(nil),  // 35: livekit.CreateSIPOutboundTrunkRequest
-	(*UpdateSIPOutboundTrunkRequest)(nil),  // 36: livekit.UpdateSIPOutboundTrunkRequest
-	(*SIPOutboundTrunkUpdate)(nil),         // 37: livekit.SIPOutboundTrunkUpdate
-	(*GetSIPOutboundTrunkRequest)(nil),     // 38: livekit.GetSIPOutboundTrunkRequest
-	(*GetSIPOutboundTrunkResponse)(nil),    // 39: livekit.GetSIPOutboundTrunkResponse
-	(*ListSIPOutboundTrunkRequest)(nil),    // 40: livekit.ListSIPOutboundTrunkRequest
-	(*ListSIPOutboundTrunkResponse)(nil),   // 41: livekit.ListSIPOutboundTrunkResponse
-	(*SIPTrunkInfo)(nil),                   // 42: livekit.SIPTrunkInfo
-	(*ListSIPTrunkRequest)(nil),            // 43: livekit.ListSIPTrunkRequest
-	(*ListSIPTrunkResponse)(nil),           // 44: livekit.ListSIPTrunkResponse
-	(*SIPOutboundConfig)(nil),              // 45: livekit.SIPOutboundConfig
-	(*CreateSIPParticipantRequest)(nil),    // 46: livekit.CreateSIPParticipantRequest
-	(*SIPParticipantInfo)(nil),             // 47: livekit.SIPParticipantInfo
-	(*TransferSIPParticipantRequest)(nil),  // 48: livekit.TransferSIPParticipantRequest
-	(*TransferSIPParticipantResponse)(nil), // 49: livekit.TransferSIPParticipantResponse
-	(*SIPTransferError)(nil),               // 50: livekit.SIPTransferError
-	(*SIPStatus)(nil),                      // 51: livekit.SIPStatus
-	nil,                                    // 52: livekit.SIPDispatchRuleInfo.AttributesEntry
-	nil,                                    // 53: livekit.CreateSIPDispatchRuleRequest.AttributesEntry
-	nil,                                    // 54: livekit.SIPDispatchRuleUpdate.AttributesEntry
-	nil,                                    // 55: livekit.SIPInboundTrunkInfo.HeadersEntry
-	nil,                                    // 56: livekit.SIPInboundTrunkInfo.HeadersToAttributesEntry
-	nil,                                    // 57: livekit.SIPInboundTrunkInfo.AttributesToHeadersEntry
-	nil,                                    // 58: livekit.SIPOutboundTrunkInfo.HeadersEntry
-	nil,                                    // 59: livekit.SIPOutboundTrunkInfo.HeadersToAttributesEntry
-	nil,                                    // 60: livekit.SIPOutboundTrunkInfo.AttributesToHeadersEntry
-	nil,                                    // 61: livekit.SIPOutboundConfig.HeadersToAttributesEntry
-	nil,                                    // 62: livekit.SIPOutboundConfig.AttributesToHeadersEntry
-	nil,                                    // 63: livekit.CreateSIPParticipantRequest.ParticipantAttributesEntry
-	nil,                                    // 64: livekit.CreateSIPParticipantRequest.HeadersEntry
-	nil,                                    // 65: livekit.TransferSIPParticipantRequest.HeadersEntry
-	(*durationpb.Duration)(nil),            // 66: google.protobuf.Duration
-	(*RoomConfiguration)(nil),              // 67: livekit.RoomConfiguration
-	(*timestamppb.Timestamp)(nil),          // 68: google.protobuf.Timestamp
-	(*ListUpdate)(nil),                     // 69: livekit.ListUpdate
+	(*SIPAgentSplit)(nil),                  // 18: livekit.SIPAgentSplit
+	(*SIPAgentSplitTarget)(nil),            // 19: livekit.SIPAgentSplitTarget
+	(*CreateSIPDispatchRuleRequest)(nil),   // 20: livekit.CreateSIPDispatchRuleRequest
+	(*Pagination)(nil),                     // 21: livekit.Pagination
+	(*ListSIPDispatchRuleRequest)(nil),     // 22: livekit.ListSIPDispatchRuleRequest
+	(*ListSIPDispatchRuleResponse)(nil),    // 23: livekit.ListSIPDispatchRuleResponse
+	(*DeleteSIPDispatchRuleRequest)(nil),   // 24: livekit.DeleteSIPDispatchRuleRequest
+	(*UpdateSIPDispatchRuleRequest)(nil),   // 25: livekit.UpdateSIPDispatchRuleRequest
+	(*SIPDispatchRuleUpdate)(nil),          // 26: livekit.SIPDispatchRuleUpdate
+	(*SIPInboundTrunkInfo)(nil),            // 27: livekit.SIPInboundTrunkInfo
+	(*CreateSIPInboundTrunkRequest)(nil),   // 28: livekit.CreateSIPInboundTrunkRequest
+	(*UpdateSIPInboundTrunkRequest)(nil),   // 29: livekit.UpdateSIPInboundTrunkRequest
+	(*SIPInboundTrunkUpdate)(nil),          // 30: livekit.SIPInboundTrunkUpdate
+	(*GetSIPInboundTrunkRequest)(nil),      // 31: livekit.GetSIPInboundTrunkRequest
+	(*GetSIPInboundTrunkResponse)(nil),     // 32: livekit.GetSIPInboundTrunkResponse
+	(*ListSIPInboundTrunkRequest)(nil),     // 33: livekit.ListSIPInboundTrunkRequest
+	(*ListSIPInboundTrunkResponse)(nil),    // 34: livekit.ListSIPInboundTrunkResponse
+	(*DeleteSIPTrunkRequest)(nil),          // 35: livekit.DeleteSIPTrunkRequest
+	(*SIPOutboundTrunkInfo)(nil),           // 36: livekit.SIPOutboundTrunkInfo
+	(*CreateSIPOutboundTrunkRequest)(nil),  // 37: livekit.CreateSIPOutboundTrunkRequest
+	(*UpdateSIPOutboundTrunkRequest)(nil),  // 38: livekit.UpdateSIPOutboundTrunkRequest
+	(*SIPOutboundTrunkUpdate)(nil),         // 39: livekit.SIPOutboundTrunkUpdate
+	(*GetSIPOutboundTrunkRequest)(nil),     // 40: livekit.GetSIPOutboundTrunkRequest
+	(*GetSIPOutboundTrunkResponse)(nil),    // 41: livekit.GetSIPOutboundTrunkResponse
+	(*ListSIPOutboundTrunkRequest)(nil),    // 42: livekit.ListSIPOutboundTrunkRequest
+	(*ListSIPOutboundTrunkResponse)(nil),   // 43: livekit.ListSIPOutboundTrunkResponse
+	(*SIPTrunkInfo)(nil),                   // 44: livekit.SIPTrunkInfo
+	(*ListSIPTrunkRequest)(nil),            // 45: livekit.ListSIPTrunkRequest
+	(*ListSIPTrunkResponse)(nil),           // 46: livekit.ListSIPTrunkResponse
+	(*SIPOutboundConfig)(nil),              // 47: livekit.SIPOutboundConfig
+	(*CreateSIPParticipantRequest)(nil),    // 48: livekit.CreateSIPParticipantRequest
+	(*SIPParticipantInfo)(nil),             // 49: livekit.SIPParticipantInfo
+	(*TransferSIPParticipantRequest)(nil),  // 50: livekit.TransferSIPParticipantRequest
+	(*TransferSIPParticipantResponse)(nil), // 51: livekit.TransferSIPParticipantResponse
+	(*SIPTransferError)(nil),               // 52: livekit.SIPTransferError
+	(*SIPStatus)(nil),                      // 53: livekit.SIPStatus
+	nil,                                    // 54: livekit.SIPDispatchRuleInfo.AttributesEntry
+	nil,                                    // 55: livekit.CreateSIPDispatchRuleRequest.AttributesEntry
+	nil,                                    // 56: livekit.SIPDispatchRuleUpdate.AttributesEntry
+	nil,                                    // 57: livekit.SIPInboundTrunkInfo.HeadersEntry
+	nil,                                    // 58: livekit.SIPInboundTrunkInfo.HeadersToAttributesEntry
+	nil,                                    // 59: livekit.SIPInboundTrunkInfo.AttributesToHeadersEntry
+	nil,                                    // 60: livekit.SIPOutboundTrunkInfo.HeadersEntry
+	nil,                                    // 61: livekit.SIPOutboundTrunkInfo.HeadersToAttributesEntry
+	nil,                                    // 62: livekit.SIPOutboundTrunkInfo.AttributesToHeadersEntry
+	nil,                                    // 63: livekit.SIPOutboundConfig.HeadersToAttributesEntry
+	nil,                                    // 64: livekit.SIPOutboundConfig.AttributesToHeadersEntry
+	nil,                                    // 65: livekit.CreateSIPParticipantRequest.ParticipantAttributesEntry
+	nil,                                    // 66: livekit.CreateSIPParticipantRequest.HeadersEntry
+	nil,                                    // 67: livekit.TransferSIPParticipantRequest.HeadersEntry
+	(*durationpb.Duration)(nil),            // 68: google.protobuf.Duration
+	(*RoomConfiguration)(nil),              // 69: livekit.RoomConfiguration
+	(*timestamppb.Timestamp)(nil),          // 70: google.protobuf.Timestamp
+	(*RoomAgentDispatch)(nil),              // 71: livekit.RoomAgentDispatch
+	(*ListUpdate)(nil),                     // 72: livekit.ListUpdate
 }
 var file_livekit_livekit_sip_proto_depIdxs = []int32{
 	12, // 0: livekit.SIPDispatchRule.dispatch_rule_direct:type_name -> livekit.SIPDispatchRuleDirect
@@ -4708,101 +4832,105 @@ var file_livekit_livekit_sip_proto_depIdxs = []int32{
 	14, // 2: livekit.SIPDispatchRule.dispatch_rule_callee:type_name -> livekit.SIPDispatchRuleCallee
 	15, // 3: livekit.SIPMediaConfig.codecs:type_name -> livekit.SIPCodec
 	0,  // 4: livekit.SIPMediaConfig.encryption:type_name -> livekit.SIPMediaEncryption
-	66, // 5: livekit.SIPMediaConfig.media_timeout:type_name -> google.protobuf.Duration
+	68, // 5: livekit.SIPMediaConfig.media_timeout:type_name -> google.protobuf.Duration
 	11, // 6: livekit.SIPDispatchRuleInfo.rule:type_name -> livekit.SIPDispatchRule
-	52, // 7: livekit.SIPDispatchRuleInfo.attributes:type_name -> livekit.SIPDispatchRuleInfo.AttributesEntry
-	67, // 8: livekit.SIPDispatchRuleInfo.room_config:type_name -> livekit.RoomConfiguration
+	54, // 7: livekit.SIPDispatchRuleInfo.attributes:type_name -> livekit.SIPDispatchRuleInfo.AttributesEntry
+	69, // 8: livekit.SIPDispatchRuleInfo.room_config:type_name -> livekit.RoomConfiguration
 	0,  // 9: livekit.SIPDispatchRuleInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
-	68, // 10: livekit.SIPDispatchRuleInfo.created_at:type_name -> google.protobuf.Timestamp
-	68, // 11: livekit.SIPDispatchRuleInfo.updated_at:type_name -> google.protobuf.Timestamp
+	70, // 10: livekit.SIPDispatchRuleInfo.created_at:type_name -> google.protobuf.Timestamp
+	70, // 11: livekit.SIPDispatchRuleInfo.updated_at:type_name -> google.protobuf.Timestamp
 	16, // 12: livekit.SIPDispatchRuleInfo.media:type_name -> livekit.SIPMediaConfig
-	11, // 13: livekit.CreateSIPDispatchRuleRequest.rule:type_name -> livekit.SIPDispatchRule
-	53, // 14: livekit.CreateSIPDispatchRuleRequest.attributes:type_name -> livekit.CreateSIPDispatchRuleRequest.AttributesEntry
-	67, // 15: livekit.CreateSIPDispatchRuleRequest.room_config:type_name -> livekit.RoomConfiguration
-	17, // 16: livekit.CreateSIPDispatchRuleRequest.dispatch_rule:type_name -> livekit.SIPDispatchRuleInfo
-	19, // 17: livekit.ListSIPDispatchRuleRequest.page:type_name -> livekit.Pagination
-	17, // 18: livekit.ListSIPDispatchRuleResponse.items:type_name -> livekit.SIPDispatchRuleInfo
-	17, // 19: livekit.UpdateSIPDispatchRuleRequest.replace:type_name -> livekit.SIPDispatchRuleInfo
-	24, // 20: livekit.UpdateSIPDispatchRuleRequest.update:type_name -> livekit.SIPDispatchRuleUpdate
-	69, // 21: livekit.SIPDispatchRuleUpdate.trunk_ids:type_name -> livekit.ListUpdate
-	11, // 22: livekit.SIPDispatchRuleUpdate.rule:type_name -> livekit.SIPDispatchRule
-	54, // 23: livekit.SIPDispatchRuleUpdate.attributes:type_name -> livekit.SIPDispatchRuleUpdate.AttributesEntry
-	0,  // 24: livekit.SIPDispatchRuleUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
-	16, // 25: livekit.SIPDispatchRuleUpdate.media:type_name -> livekit.SIPMediaConfig
-	55, // 26: livekit.SIPInboundTrunkInfo.headers:type_name -> livekit.SIPInboundTrunkInfo.HeadersEntry
-	56, // 27: livekit.SIPInboundTrunkInfo.headers_to_attributes:type_name -> livekit.SIPInboundTrunkInfo.HeadersToAttributesEntry
-	66, // 28: livekit.SIPInboundTrunkInfo.ringing_timeout:type_name -> google.protobuf.Duration
-	66, // 29: livekit.SIPInboundTrunkInfo.max_call_duration:type_name -> google.protobuf.Duration
-	57, // 30: livekit.SIPInboundTrunkInfo.attributes_to_headers:type_name -> livekit.SIPInboundTrunkInfo.AttributesToHeadersEntry
-	1,  // 31: livekit.SIPInboundTrunkInfo.include_headers:type_name -> livekit.SIPHeaderOptions
-	0,  // 32: livekit.SIPInboundTrunkInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
-	68, // 33: livekit.SIPInboundTrunkInfo.created_at:type_name -> google.protobuf.Timestamp
-	68, // 34: livekit.SIPInboundTrunkInfo.updated_at:type_name -> google.protobuf.Timestamp
-	16, // 35: livekit.SIPInboundTrunkInfo.media:type_name -> livekit.SIPMediaConfig
-	25, // 36: livekit.CreateSIPInboundTrunkRequest.trunk:type_name -> livekit.SIPInboundTrunkInfo
-	25, // 37: livekit.UpdateSIPInboundTrunkRequest.replace:type_name -> livekit.SIPInboundTrunkInfo
-	28, // 38: livekit.UpdateSIPInboundTrunkRequest.update:type_name -> livekit.SIPInboundTrunkUpdate
-	69, // 39: livekit.SIPInboundTrunkUpdate.numbers:type_name -> livekit.ListUpdate
-	69, // 40: livekit.SIPInboundTrunkUpdate.allowed_addresses:type_name -> livekit.ListUpdate
-	69, // 41: livekit.SIPInboundTrunkUpdate.allowed_numbers:type_name -> livekit.ListUpdate
-	0,  // 42: livekit.SIPInboundTrunkUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
-	16, // 43: livekit.SIPInboundTrunkUpdate.media:type_name -> livekit.SIPMediaConfig
-	25, // 44: livekit.GetSIPInboundTrunkResponse.trunk:type_name -> livekit.SIPInboundTrunkInfo
-	19, // 45: livekit.ListSIPInboundTrunkRequest.page:type_name -> livekit.Pagination
-	25, // 46: livekit.ListSIPInboundTrunkResponse.items:type_name -> livekit.SIPInboundTrunkInfo
-	2,  // 47: livekit.SIPOutboundTrunkInfo.transport:type_name -> livekit.SIPTransport
-	58, // 48: livekit.SIPOutboundTrunkInfo.headers:type_name -> livekit.SIPOutboundTrunkInfo.HeadersEntry
-	59, // 49: livekit.SIPOutboundTrunkInfo.headers_to_attributes:type_name -> livekit.SIPOutboundTrunkInfo.HeadersToAttributesEntry
-	60, // 50: livekit.SIPOutboundTrunkInfo.attributes_to_headers:type_name -> livekit.SIPOutboundTrunkInfo.AttributesToHeadersEntry
-	1,  // 51: livekit.SIPOutboundTrunkInfo.include_headers:type_name -> livekit.SIPHeaderOptions
-	0,  // 52: livekit.SIPOutboundTrunkInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
-	68, // 53: livekit.SIPOutboundTrunkInfo.created_at:type_name -> google.protobuf.Timestamp
-	68, // 54: livekit.SIPOutboundTrunkInfo.updated_at:type_name -> google.protobuf.Timestamp
-	16, // 55: livekit.SIPOutboundTrunkInfo.media:type_name -> livekit.SIPMediaConfig
-	34, // 56: livekit.CreateSIPOutboundTrunkRequest.trunk:type_name -> livekit.SIPOutboundTrunkInfo
-	34, // 57: livekit.UpdateSIPOutboundTrunkRequest.replace:type_name -> livekit.SIPOutboundTrunkInfo
-	37, // 58: livekit.UpdateSIPOutboundTrunkRequest.update:type_name -> livekit.SIPOutboundTrunkUpdate
-	2,  // 59: livekit.SIPOutboundTrunkUpdate.transport:type_name -> livekit.SIPTransport
-	69, // 60: livekit.SIPOutboundTrunkUpdate.numbers:type_name -> livekit.ListUpdate
-	0,  // 61: livekit.SIPOutboundTrunkUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
-	16, // 62: livekit.SIPOutboundTrunkUpdate.media:type_name -> livekit.SIPMediaConfig
-	34, // 63: livekit.GetSIPOutboundTrunkResponse.trunk:type_name -> livekit.SIPOutboundTrunkInfo
-	19, // 64: livekit.ListSIPOutboundTrunkRequest.page:type_name -> livekit.Pagination
-	34, // 65: livekit.ListSIPOutboundTrunkResponse.items:type_name -> livekit.SIPOutboundTrunkInfo
-	2,  // 66: livekit.SIPTrunkInfo.transport:type_name -> livekit.SIPTransport
-	7,  // 67: livekit.SIPTrunkInfo.kind:type_name -> livekit.SIPTrunkInfo.TrunkKind
-	19, // 68: livekit.ListSIPTrunkRequest.page:type_name -> livekit.Pagination
-	42, // 69: livekit.ListSIPTrunkResponse.items:type_name -> livekit.SIPTrunkInfo
-	2,  // 70: livekit.SIPOutboundConfig.transport:type_name -> livekit.SIPTransport
-	61, // 71: livekit.SIPOutboundConfig.headers_to_attributes:type_name -> livekit.SIPOutboundConfig.HeadersToAttributesEntry
-	62, // 72: livekit.SIPOutboundConfig.attributes_to_headers:type_name -> livekit.SIPOutboundConfig.AttributesToHeadersEntry
-	63, // 73: livekit.CreateSIPParticipantRequest.participant_attributes:type_name -> livekit.CreateSIPParticipantRequest.ParticipantAttributesEntry
-	66, // 74: livekit.CreateSIPParticipantRequest.ringing_timeout:type_name -> google.protobuf.Duration
-	66, // 75: livekit.CreateSIPParticipantRequest.max_call_duration:type_name -> google.protobuf.Duration
-	64, // 76: livekit.CreateSIPParticipantRequest.headers:type_name -> livekit.CreateSIPParticipantRequest.HeadersEntry
-	1,  // 77: livekit.CreateSIPParticipantRequest.include_headers:type_name -> livekit.SIPHeaderOptions
-	0,  // 78: livekit.CreateSIPParticipantRequest.media_encryption:type_name -> livekit.SIPMediaEncryption
-	45, // 79: livekit.CreateSIPParticipantRequest.trunk:type_name -> livekit.SIPOutboundConfig
-	8,  // 80: livekit.CreateSIPParticipantRequest.destination:type_name -> livekit.Destination
-	16, // 81: livekit.CreateSIPParticipantRequest.media:type_name -> livekit.SIPMediaConfig
-	10, // 82: livekit.CreateSIPParticipantRequest.sip_request_uri:type_name -> livekit.SIPRequestDest
-	9,  // 83: livekit.CreateSIPParticipantRequest.sip_to_header:type_name -> livekit.SIPNamedDest
-	9,  // 84: livekit.CreateSIPParticipantRequest.sip_from_header:type_name -> livekit.SIPNamedDest
-	3,  // 85: livekit.CreateSIPParticipantRequest.dialtone:type_name -> livekit.SIPDialtone
-	65, // 86: livekit.TransferSIPParticipantRequest.headers:type_name -> livekit.TransferSIPParticipantRequest.HeadersEntry
-	66, // 87: livekit.TransferSIPParticipantRequest.ringing_timeout:type_name -> google.protobuf.Duration
-	3,  // 88: livekit.TransferSIPParticipantRequest.dialtone:type_name -> livekit.SIPDialtone
-	4,  // 89: livekit.TransferSIPParticipantResponse.status:type_name -> livekit.SIPTransferStatus
-	5,  // 90: livekit.TransferSIPParticipantResponse.reason:type_name -> livekit.SIPTransferReason
-	51, // 91: livekit.TransferSIPParticipantResponse.sip_status:type_name -> livekit.SIPStatus
-	5,  // 92: livekit.SIPTransferError.reason:type_name -> livekit.SIPTransferReason
-	51, // 93: livekit.SIPTransferError.sip_status:type_name -> livekit.SIPStatus
-	6,  // 94: livekit.SIPStatus.code:type_name -> livekit.SIPStatusCode
-	95, // [95:95] is the sub-list for method output_type
-	95, // [95:95] is the sub-list for method input_type
-	95, // [95:95] is the sub-list for extension type_name
-	95, // [95:95] is the sub-list for extension extendee
-	0,  // [0:95] is the sub-list for field type_name
+	18, // 13: livekit.SIPDispatchRuleInfo.agent_split:type_name -> livekit.SIPAgentSplit
+	19, // 14: livekit.SIPAgentSplit.targets:type_name -> livekit.SIPAgentSplitTarget
+	71, // 15: livekit.SIPAgentSplitTarget.agent:type_name -> livekit.RoomAgentDispatch
+	11, // 16: livekit.CreateSIPDispatchRuleRequest.rule:type_name -> livekit.SIPDispatchRule
+	55, // 17: livekit.CreateSIPDispatchRuleRequest.attributes:type_name -> livekit.CreateSIPDispatchRuleRequest.AttributesEntry
+	69, // 18: livekit.CreateSIPDispatchRuleRequest.room_config:type_name -> livekit.RoomConfiguration
+	17, // 19: livekit.CreateSIPDispatchRuleRequest.dispatch_rule:type_name -> livekit.SIPDispatchRuleInfo
+	21, // 20: livekit.ListSIPDispatchRuleRequest.page:type_name -> livekit.Pagination
+	17, // 21: livekit.ListSIPDispatchRuleResponse.items:type_name -> livekit.SIPDispatchRuleInfo
+	17, // 22: livekit.UpdateSIPDispatchRuleRequest.replace:type_name -> livekit.SIPDispatchRuleInfo
+	26, // 23: livekit.UpdateSIPDispatchRuleRequest.update:type_name -> livekit.SIPDispatchRuleUpdate
+	72, // 24: livekit.SIPDispatchRuleUpdate.trunk_ids:type_name -> livekit.ListUpdate
+	11, // 25: livekit.SIPDispatchRuleUpdate.rule:type_name -> livekit.SIPDispatchRule
+	56, // 26: livekit.SIPDispatchRuleUpdate.attributes:type_name -> livekit.SIPDispatchRuleUpdate.AttributesEntry
+	0,  // 27: livekit.SIPDispatchRuleUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
+	16, // 28: livekit.SIPDispatchRuleUpdate.media:type_name -> livekit.SIPMediaConfig
+	57, // 29: livekit.SIPInboundTrunkInfo.headers:type_name -> livekit.SIPInboundTrunkInfo.HeadersEntry
+	58, // 30: livekit.SIPInboundTrunkInfo.headers_to_attributes:type_name -> livekit.SIPInboundTrunkInfo.HeadersToAttributesEntry
+	68, // 31: livekit.SIPInboundTrunkInfo.ringing_timeout:type_name -> google.protobuf.Duration
+	68, // 32: livekit.SIPInboundTrunkInfo.max_call_duration:type_name -> google.protobuf.Duration
+	59, // 33: livekit.SIPInboundTrunkInfo.attributes_to_headers:type_name -> livekit.SIPInboundTrunkInfo.AttributesToHeadersEntry
+	1,  // 34: livekit.SIPInboundTrunkInfo.include_headers:type_name -> livekit.SIPHeaderOptions
+	0,  // 35: livekit.SIPInboundTrunkInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
+	70, // 36: livekit.SIPInboundTrunkInfo.created_at:type_name -> google.protobuf.Timestamp
+	70, // 37: livekit.SIPInboundTrunkInfo.updated_at:type_name -> google.protobuf.Timestamp
+	16, // 38: livekit.SIPInboundTrunkInfo.media:type_name -> livekit.SIPMediaConfig
+	6,  // 39: livekit.SIPInboundTrunkInfo.ringing_timeout_status:type_name -> livekit.SIPStatusCode
+	27, // 40: livekit.CreateSIPInboundTrunkRequest.trunk:type_name -> livekit.SIPInboundTrunkInfo
+	27, // 41: livekit.UpdateSIPInboundTrunkRequest.replace:type_name -> livekit.SIPInboundTrunkInfo
+	30, // 42: livekit.UpdateSIPInboundTrunkRequest.update:type_name -> livekit.SIPInboundTrunkUpdate
+	72, // 43: livekit.SIPInboundTrunkUpdate.numbers:type_name -> livekit.ListUpdate
+	72, // 44: livekit.SIPInboundTrunkUpdate.allowed_addresses:type_name -> livekit.ListUpdate
+	72, // 45: livekit.SIPInboundTrunkUpdate.allowed_numbers:type_name -> livekit.ListUpdate
+	0,  // 46: livekit.SIPInboundTrunkUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
+	16, // 47: livekit.SIPInboundTrunkUpdate.media:type_name -> livekit.SIPMediaConfig
+	27, // 48: livekit.GetSIPInboundTrunkResponse.trunk:type_name -> livekit.SIPInboundTrunkInfo
+	21, // 49: livekit.ListSIPInboundTrunkRequest.page:type_name -> livekit.Pagination
+	27, // 50: livekit.ListSIPInboundTrunkResponse.items:type_name -> livekit.SIPInboundTrunkInfo
+	2,  // 51: livekit.SIPOutboundTrunkInfo.transport:type_name -> livekit.SIPTransport
+	60, // 52: livekit.SIPOutboundTrunkInfo.headers:type_name -> livekit.SIPOutboundTrunkInfo.HeadersEntry
+	61, // 53: livekit.SIPOutboundTrunkInfo.headers_to_attributes:type_name -> livekit.SIPOutboundTrunkInfo.HeadersToAttributesEntry
+	62, // 54: livekit.SIPOutboundTrunkInfo.attributes_to_headers:type_name -> livekit.SIPOutboundTrunkInfo.AttributesToHeadersEntry
+	1,  // 55: livekit.SIPOutboundTrunkInfo.include_headers:type_name -> livekit.SIPHeaderOptions
+	0,  // 56: livekit.SIPOutboundTrunkInfo.media_encryption:type_name -> livekit.SIPMediaEncryption
+	70, // 57: livekit.SIPOutboundTrunkInfo.created_at:type_name -> google.protobuf.Timestamp
+	70, // 58: livekit.SIPOutboundTrunkInfo.updated_at:type_name -> google.protobuf.Timestamp
+	16, // 59: livekit.SIPOutboundTrunkInfo.media:type_name -> livekit.SIPMediaConfig
+	36, // 60: livekit.CreateSIPOutboundTrunkRequest.trunk:type_name -> livekit.SIPOutboundTrunkInfo
+	36, // 61: livekit.UpdateSIPOutboundTrunkRequest.replace:type_name -> livekit.SIPOutboundTrunkInfo
+	39, // 62: livekit.UpdateSIPOutboundTrunkRequest.update:type_name -> livekit.SIPOutboundTrunkUpdate
+	2,  // 63: livekit.SIPOutboundTrunkUpdate.transport:type_name -> livekit.SIPTransport
+	72, // 64: livekit.SIPOutboundTrunkUpdate.numbers:type_name -> livekit.ListUpdate
+	0,  // 65: livekit.SIPOutboundTrunkUpdate.media_encryption:type_name -> livekit.SIPMediaEncryption
+	16, // 66: livekit.SIPOutboundTrunkUpdate.media:type_name -> livekit.SIPMediaConfig
+	36, // 67: livekit.GetSIPOutboundTrunkResponse.trunk:type_name -> livekit.SIPOutboundTrunkInfo
+	21, // 68: livekit.ListSIPOutboundTrunkRequest.page:type_name -> livekit.Pagination
+	36, // 69: livekit.ListSIPOutboundTrunkResponse.items:type_name -> livekit.SIPOutboundTrunkInfo
+	2,  // 70: livekit.SIPTrunkInfo.transport:type_name -> livekit.SIPTransport
+	7,  // 71: livekit.SIPTrunkInfo.kind:type_name -> livekit.SIPTrunkInfo.TrunkKind
+	21, // 72: livekit.ListSIPTrunkRequest.page:type_name -> livekit.Pagination
+	44, // 73: livekit.ListSIPTrunkResponse.items:type_name -> livekit.SIPTrunkInfo
+	2,  // 74: livekit.SIPOutboundConfig.transport:type_name -> livekit.SIPTransport
+	63, // 75: livekit.SIPOutboundConfig.headers_to_attributes:type_name -> livekit.SIPOutboundConfig.HeadersToAttributesEntry
+	64, // 76: livekit.SIPOutboundConfig.attributes_to_headers:type_name -> livekit.SIPOutboundConfig.AttributesToHeadersEntry
+	65, // 77: livekit.CreateSIPParticipantRequest.participant_attributes:type_name -> livekit.CreateSIPParticipantRequest.ParticipantAttributesEntry
+	68, // 78: livekit.CreateSIPParticipantRequest.ringing_timeout:type_name -> google.protobuf.Duration
+	68, // 79: livekit.CreateSIPParticipantRequest.max_call_duration:type_name -> google.protobuf.Duration
+	66, // 80: livekit.CreateSIPParticipantRequest.headers:type_name -> livekit.CreateSIPParticipantRequest.HeadersEntry
+	1,  // 81: livekit.CreateSIPParticipantRequest.include_headers:type_name -> livekit.SIPHeaderOptions
+	0,  // 82: livekit.CreateSIPParticipantRequest.media_encryption:type_name -> livekit.SIPMediaEncryption
+	47, // 83: livekit.CreateSIPParticipantRequest.trunk:type_name -> livekit.SIPOutboundConfig
+	8,  // 84: livekit.CreateSIPParticipantRequest.destination:type_name -> livekit.Destination
+	16, // 85: livekit.CreateSIPParticipantRequest.media:type_name -> livekit.SIPMediaConfig
+	10, // 86: livekit.CreateSIPParticipantRequest.sip_request_uri:type_name -> livekit.SIPRequestDest
+	9,  // 87: livekit.CreateSIPParticipantRequest.sip_to_header:type_name -> livekit.SIPNamedDest
+	9,  // 88: livekit.CreateSIPParticipantRequest.sip_from_header:type_name -> livekit.SIPNamedDest
+	3,  // 89: livekit.CreateSIPParticipantRequest.dialtone:type_name -> livekit.SIPDialtone
+	67, // 90: livekit.TransferSIPParticipantRequest.headers:type_name -> livekit.TransferSIPParticipantRequest.HeadersEntry
+	68, // 91: livekit.TransferSIPParticipantRequest.ringing_timeout:type_name -> google.protobuf.Duration
+	3,  // 92: livekit.TransferSIPParticipantRequest.dialtone:type_name -> livekit.SIPDialtone
+	4,  // 93: livekit.TransferSIPParticipantResponse.status:type_name -> livekit.SIPTransferStatus
+	5,  // 94: livekit.TransferSIPParticipantResponse.reason:type_name -> livekit.SIPTransferReason
+	53, // 95: livekit.TransferSIPParticipantResponse.sip_status:type_name -> livekit.SIPStatus
+	5,  // 96: livekit.SIPTransferError.reason:type_name -> livekit.SIPTransferReason
+	53, // 97: livekit.SIPTransferError.sip_status:type_name -> livekit.SIPStatus
+	6,  // 98: livekit.SIPStatus.code:type_name -> livekit.SIPStatusCode
+	99, // [99:99] is the sub-list for method output_type
+	99, // [99:99] is the sub-list for method input_type
+	99, // [99:99] is the sub-list for extension type_name
+	99, // [99:99] is the sub-list for extension extendee
+	0,  // [0:99] is the sub-list for field type_name
 }
 
 func init() { file_livekit_livekit_sip_proto_init() }
@@ -4810,6 +4938,7 @@ func file_livekit_livekit_sip_proto_init() {
 	if File_livekit_livekit_sip_proto != nil {
 		return
 	}
+	file_livekit_livekit_agent_proto_init()
 	file_livekit_livekit_models_proto_init()
 	file_livekit_livekit_room_proto_init()
 	file_livekit_livekit_sip_proto_msgTypes[3].OneofWrappers = []any{
@@ -4818,29 +4947,29 @@ func file_livekit_livekit_sip_proto_init() {
 		(*SIPDispatchRule_DispatchRuleCallee)(nil),
 	}
 	file_livekit_livekit_sip_proto_msgTypes[8].OneofWrappers = []any{}
-	file_livekit_livekit_sip_proto_msgTypes[15].OneofWrappers = []any{
+	file_livekit_livekit_sip_proto_msgTypes[17].OneofWrappers = []any{
 		(*UpdateSIPDispatchRuleRequest_Replace)(nil),
 		(*UpdateSIPDispatchRuleRequest_Update)(nil),
 	}
-	file_livekit_livekit_sip_proto_msgTypes[16].OneofWrappers = []any{}
-	file_livekit_livekit_sip_proto_msgTypes[19].OneofWrappers = []any{
+	file_livekit_livekit_sip_proto_msgTypes[18].OneofWrappers = []any{}
+	file_livekit_livekit_sip_proto_msgTypes[21].OneofWrappers = []any{
 		(*UpdateSIPInboundTrunkRequest_Replace)(nil),
 		(*UpdateSIPInboundTrunkRequest_Update)(nil),
 	}
-	file_livekit_livekit_sip_proto_msgTypes[20].OneofWrappers = []any{}
-	file_livekit_livekit_sip_proto_msgTypes[28].OneofWrappers = []any{
+	file_livekit_livekit_sip_proto_msgTypes[22].OneofWrappers = []any{}
+	file_livekit_livekit_sip_proto_msgTypes[30].OneofWrappers = []any{
 		(*UpdateSIPOutboundTrunkRequest_Replace)(nil),
 		(*UpdateSIPOutboundTrunkRequest_Update)(nil),
 	}
-	file_livekit_livekit_sip_proto_msgTypes[29].OneofWrappers = []any{}
-	file_livekit_livekit_sip_proto_msgTypes[38].OneofWrappers = []any{}
+	file_livekit_livekit_sip_proto_msgTypes[31].OneofWrappers = []any{}
+	file_livekit_livekit_sip_proto_msgTypes[40].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_livekit_livekit_sip_proto_rawDesc), len(file_livekit_livekit_sip_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   58,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

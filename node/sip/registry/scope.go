@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"bytes"
 	"context"
 	"slices"
 	"strings"
@@ -30,8 +31,10 @@ func MarkScoped(m proto.Message, scoped bool) {
 	}
 }
 
-// IsScoped reports whether MarkScoped has marked m.
-func IsScoped(m proto.Message) bool { return slices.Equal(m.ProtoReflect().GetUnknown(), scopedMark) }
+// IsScoped reports whether MarkScoped has marked m. A later release may have added fields, which are encoded before the mark.
+func IsScoped(m proto.Message) bool {
+	return bytes.HasSuffix(m.ProtoReflect().GetUnknown(), scopedMark)
+}
 
 // scopes returns the current scopes. A request that overlaps a change of the scopes can be refused, because the old
 // and the new ones are not equal.

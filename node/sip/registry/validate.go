@@ -33,7 +33,7 @@ func (r *Registry) checkRule(rule *livekit.SIPDispatchRuleInfo) error {
 		return invalid("pin is longer than %d digits", config.MaxPINLength)
 	}
 	return cmp.Or(
-		CheckParticipant(rule.Metadata, rule.Attributes), r.checkRoomConfig(rule), r.CheckMedia(rule.Media),
+		CheckParticipant(rule.Metadata, rule.Attributes), r.checkRoomConfig(rule), checkAgentSplit(rule), r.CheckMedia(rule.Media),
 		CheckEnum("media_encryption", rule.MediaEncryption), //nolint:staticcheck // deprecated, but backends still send it
 	)
 }

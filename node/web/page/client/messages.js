@@ -433,11 +433,13 @@ const RoomTable = new Message([
  * @property {boolean} agent
  * @property {boolean} canSubscribeMetrics
  * @property {boolean} canManageAgentSession
+ * @property {number[]} canReceiveSensitiveData
  */
 const ParticipantPermissionTable = new Message([
   [1, "canSubscribe", BOOL], [2, "canPublish", BOOL], [3, "canPublishData", BOOL], [7, "hidden", BOOL],
   [8, "recorder", BOOL], [9, "canPublishSources", INT32, REPEATED], [10, "canUpdateMetadata", BOOL],
   [11, "agent", BOOL], [12, "canSubscribeMetrics", BOOL], [13, "canManageAgentSession", BOOL],
+  [14, "canReceiveSensitiveData", INT32, REPEATED],
 ]);
 
 /**
