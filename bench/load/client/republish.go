@@ -74,7 +74,7 @@ const republishFPS, republishSize = 30, 1000
 
 // Republish resumes sending a track of the earlier client. Audio is sent without RED.
 func (c *Client) Republish(ctx context.Context, old *Published) (*Published, error) {
-	p := &Published{c: c, Info: old.Info, tracks: old.tracks, temporalLayers: old.temporalLayers}
+	p := &Published{c: c, Info: old.Info, tracks: old.tracks, temporalLayers: max(old.temporalLayers, 1)}
 	if old.wrap != nil {
 		plain, err := webrtc.NewTrackLocalStaticRTP(webrtc.RTPCodecCapability{MimeType: webrtc.MimeTypeOpus}, old.tracks[0].ID(), "camera")
 		if err != nil {
