@@ -17,14 +17,22 @@ $(NODE_MODULES): bench/e2e/package-lock.json
 	cd bench/e2e && npm ci --no-audit --no-fund --loglevel=error
 node-modules: $(NODE_MODULES)
 
-VENV := bench/e2e/venv
-$(VENV)/ready: bench/e2e/sdk/requirements.txt
-	rm -rf $(VENV)
-	python3 -m venv $(VENV)
-	$(VENV)/bin/pip install -q $$(grep '^uv==' $<)
-	$(VENV)/bin/uv pip install -q --no-deps --python $(VENV)/bin/python -r $<
+NODE_SDK := bench/e2e/sdk/node
+$(NODE_SDK)/node_modules/.package-lock.json: $(NODE_SDK)/package-lock.json
+	cd $(NODE_SDK) && npm ci --no-audit --no-fund --loglevel=error
+node-sdk: $(NODE_SDK)/node_modules/.package-lock.json
+
+# livekit-agents pins an older SDK, so the newest one needs an environment of its own.
+VENVS := bench/e2e/venv bench/e2e/sdk/newest/venv
+bench/e2e/venv/ready: bench/e2e/sdk/requirements.txt
+bench/e2e/sdk/newest/venv/ready: bench/e2e/sdk/newest/requirements.txt
+$(VENVS:=/ready):
+	rm -rf $(@D)
+	python3 -m venv $(@D)
+	$(@D)/bin/pip install -q $$(grep '^uv==' $^)
+	$(@D)/bin/uv pip install -q --no-deps --python $(@D)/bin/python -r $^
 	touch $@
-python-sdks: $(VENV)/ready
+python-sdks: $(VENVS:=/ready)
 
 help:
 	@awk -F ':.*## ' '/^##@/ { printf "\n%s\n", substr($$0, 5) } /^[a-z].*## / { printf "  %-17s%s\n", $$1, $$2 }' Makefile
@@ -56,7 +64,7 @@ picture: effects build $(NODE_MODULES) ## regenerate the screenshots of the READ
 	node bench/e2e/run.mjs pictures
 
 clean: ## delete what the other targets have built or installed in this directory
-	rm -rf bin bench/out bench/e2e/node_modules $(VENV) .ci/python/venv node/web/effects/libraries/*.gz
+	rm -rf bin bench/out bench/e2e/node_modules $(NODE_SDK)/node_modules $(VENVS) .ci/python/venv node/web/effects/libraries/*.gz
 
 ##@ Check a change (.ci/run runs all of these, with a part of e2e)
 

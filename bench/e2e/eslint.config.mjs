@@ -66,6 +66,7 @@ export default [
     ignores: [
       ".ci/python/venv/",
       "bench/e2e/venv/",
+      "bench/e2e/sdk/newest/venv/",
       "bench/out/",
       "node/web/assets/bundles/",
       ...Object.entries(exempt).flatMap(([directory, names]) => names.map((name) => `${directory}/${name}`)),

@@ -64,6 +64,7 @@ import record from "./cases/record.mjs";
 import rights from "./cases/rights.mjs";
 import screens from "./cases/screens.mjs";
 import sdk from "./cases/sdk.mjs";
+import sdkFailover from "./cases/sdk-failover.mjs";
 import secret from "./cases/secret.mjs";
 import service from "./cases/service.mjs";
 import settings from "./cases/settings.mjs";
@@ -159,6 +160,7 @@ const after = [
   ...hybrid,
   { name: "alerts", cases: alerts },
   { name: "sdk", cases: sdk },
+  { name: "sdk-failover", cases: sdkFailover },
 ];
 
 const options = {

@@ -1,18 +1,19 @@
-// The Python participants of a burst: two clients and an agent. They share the nodes and the faults with the browsers,
-// but have their own room, because the browsers' actions include moves and deletions.
-import { existsSync } from "node:fs";
+// The Python participants of a burst: two clients with the newest SDK, and an agent with the one that livekit-agents
+// pins. They share the nodes and the faults with the browsers, but have their own room, because the browsers' actions
+// include moves and deletions.
 import { writeFile } from "node:fs/promises";
 import path from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { assert, until } from "../lib/check.mjs";
+import { until } from "../lib/check.mjs";
 import { start } from "../lib/program.mjs";
+import { python } from "../lib/sdks.mjs";
 import { file } from "../lib/site.mjs";
 import { token } from "../lib/token.mjs";
 import { stalled, violations } from "./programcheck.mjs";
 import { AGENT, PROGRAMS, REGIONS } from "./schedule.mjs";
 
-const PYTHON = file("venv/bin/python");
+const RELEASES = { "client.py": "newest", "worker.py": "agents" };
 // Longer than the timeout of an RPC, and than a session's.
 const SETTLE_TIMEOUT_MS = 30_000;
 const CHECK_INTERVAL_MS = 500;
@@ -27,8 +28,8 @@ const CHECK_INTERVAL_MS = 500;
  * @returns {import("node:child_process").ChildProcess}
  */
 export function startPython(rig, name, script, argument, env) {
-  assert(existsSync(PYTHON), "LiveKit's Python SDKs are not installed: run make python-sdks");
-  const [program, ...args] = rig.network.sites.bots.command(PYTHON, file(`bursts/python/${script}`), argument);
+  const interpreter = python(RELEASES[script]);
+  const [program, ...args] = rig.network.sites.bots.command(interpreter, file(`bursts/python/${script}`), argument);
   const child = start(rig.ctx, name, program, args, env);
   createInterface(child.stdout).on("line", (line) => line.startsWith('{"at"') && rig.emit("program", JSON.parse(line)));
   return child;

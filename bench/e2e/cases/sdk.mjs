@@ -3,18 +3,17 @@
 // make the same calls, and answers has what both must get.
 import { spawn } from "node:child_process";
 import { createServer } from "node:http";
-import { access } from "node:fs/promises";
 import path from "node:path";
 import readline from "node:readline";
 import { AgentDispatchClient } from "livekit-server-sdk";
-import { assert, Failure, Skip, until, within } from "../lib/check.mjs";
+import { assert, until, within } from "../lib/check.mjs";
 import { cli } from "../lib/cluster.mjs";
 import { Person } from "../lib/people.mjs";
+import { python } from "../lib/sdks.mjs";
 import { Served } from "../lib/served.mjs";
 import { file } from "../lib/site.mjs";
 import { standing } from "../lib/standing.mjs";
 
-const python = file("venv/bin/python");
 const HERTZ = 880;
 
 /** What the calls answer, in the JSON of protobuf: at least these fields, and lists of just this length. */
@@ -160,24 +159,12 @@ async function calls(ctx, language, command, script) {
 
 const javascript = (ctx) => calls(ctx, "javascript", process.execPath, "sdk/calls.mjs");
 
-/** make python-sdks installs the Python packages, where there is Python. */
-async function installed() {
-  await access(python).catch(() => {
-    const text = "Python's packages are not installed: install python3 and python3-venv, then run make python-sdks";
-    throw process.env.CI ? new Failure(text) : new Skip(text);
-  });
-}
-
-async function inPython(ctx) {
-  await installed();
-  await calls(ctx, "python", python, "sdk/calls.py");
-}
+const inPython = (release) => (ctx) => calls(ctx, `python-${release}`, python(release), "sdk/calls.py");
 
 /** An agent gets a job by dispatch, hears a tone and publishes its pitch. */
 async function agent(ctx) {
-  await installed();
   const [called, home] = await followers(ctx);
-  const worker = program(ctx, called, python, file("sdk/agent.py"), "start");
+  const worker = program(ctx, called, python("agents"), file("sdk/agent.py"), "start");
   worker.stdout.on("data", (text) => (worker.errors += text));
   const { key, nodes } = ctx.served;
   const ada = await Person.enter({ ...ctx, key }, ctx.room, { name: "ada", url: nodes[home].ws, region: home }, { publish: false });
@@ -206,6 +193,7 @@ async function agent(ctx) {
 export default [
   { name: "three nodes with webhooks start", seconds: 60, vital: true, run: start },
   { name: "the server SDK for JavaScript", seconds: 60, run: javascript },
-  { name: "the server SDK for Python", seconds: 60, run: inPython },
+  { name: "the newest server SDK for Python", seconds: 60, run: inPython("newest") },
+  { name: "the server SDK for Python that livekit-agents uses", seconds: 60, run: inPython("agents") },
   { name: "an agent with livekit-agents", seconds: 60, run: agent },
 ];

@@ -9,7 +9,7 @@ import { limits } from "./timings.mjs";
 export const groups = {
   gate: ["meeting", "demo", "firefox", "hung-node", "service-failover"],
   timings: Object.keys(limits),
-  clients: ["pages", "again", "mid-offer", "haste", "backend", "agent", "gated", "secret", "components", "settings", "old-client", "sdk"],
+  clients: ["pages", "again", "mid-offer", "haste", "backend", "agent", "gated", "secret", "components", "settings", "old-client", "sdk", "sdk-"],
   codecs: ["codecs", "codecs-", "matrix-"],
   service: ["screens-", "service-", "subtitles", "editor-", "speech-engine"],
   minutes: ["installed-minutes"],
