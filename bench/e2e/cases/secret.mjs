@@ -59,6 +59,33 @@ async function read(ctx) {
   }
 }
 
+/** Drains the publisher's node, and then the subscriber's. A frozen frame or concealed audio does not count. */
+async function drain(ctx) {
+  const { alice, bob, eve } = ctx.people;
+  const sessions = () => Promise.all([alice, bob].map((p) => p.do(5, (c) => c.room.localParticipant.sid)));
+  const bobDecodes = async (when) => {
+    const before = await bob.received();
+    await until(`bob decodes alice ${when}`, 15, async () => {
+      const now = await bob.received();
+      const added = (source, field) => now[`alice/${source}`]?.[field] - (before[`alice/${source}`]?.[field] ?? 0);
+      const sees = now["alice/camera"]?.codec === "video/VP9" && added("camera", "frames") > 15;
+      return (sees && added("microphone", "energy") > 0 && near(await bob.ask(5, "colour", "alice"))) || now;
+    });
+  };
+  const sids = await sessions();
+  await alice.ask(15, "paint", rgb, 640, 360, { videoCodec: "vp9", scalabilityMode: "L3T3_KEY", backupCodec: false });
+  await bobDecodes("at first");
+  for (const node of ["paris", "lyon"]) {
+    ctx.undo.push(() => ctx.cluster.cli("node", "undrain", node));
+    await ctx.cluster.cli("node", "drain", node, "--wait");
+    await bobDecodes(`after the drain of ${node}`);
+    await ctx.cluster.cli("node", "undrain", node);
+  }
+  assert((await sessions()).join() === sids.join(), "a drain ended a session");
+  assert(!near(await eve.ask(5, "colour", "alice")), "eve sees alice without the key");
+  await alice.ask(8, "unpaint");
+}
+
 /** The right key, given later, opens what comes from then on. */
 async function late(ctx) {
   const { alice, eve } = ctx.people;
@@ -118,6 +145,7 @@ export default [
   { name: "VP9 is seen with the key only", seconds: 50, run: (ctx) => seen(ctx, "alice", "vp9") },
   { name: "a backup codec is asked for in vain", seconds: 50, run: backup },
   { name: "data and text are read with the key only", seconds: 30, run: read },
+  { name: "VP9 is decrypted after drains", seconds: 90, run: drain, allow: { reconnects: ["alice", "bob", "trent"] } },
   { name: "a key that comes late", seconds: 30, run: late },
   { name: "one trailer for all nodes", seconds: 45, run: trailer, allow: { reconnects: ["bob"] } },
 ];
