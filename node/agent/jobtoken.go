@@ -25,24 +25,21 @@ type requestedClaims struct {
 	Metadata   string            `json:"metadata"`
 	Attributes map[string]string `json:"attributes"`
 	Video      auth.Grants       `json:"video"`
-	SIP        struct {
-		Admin bool `json:"admin"`
-		Call  bool `json:"call"`
-	} `json:"sip"`
-	RoomConfig json.RawMessage `json:"roomConfig"`
-	RoomPreset string          `json:"roomPreset"`
+	RoomConfig json.RawMessage   `json:"roomConfig"`
+	RoomPreset string            `json:"roomPreset"`
 
 	// These claims are only read to refuse them.
 	SHA256        string                                `json:"sha256"`
 	KindDetails   []string                              `json:"kindDetails"`
+	SIP           struct{ Admin, Call bool }            `json:"sip"`
 	Agent         struct{ Admin, SimulationAdmin bool } `json:"agent"`
 	AgentThread   struct{ All bool }                    `json:"agentThread"`
 	AgentDatabase struct{ Create, List bool }           `json:"agentDatabase"`
 }
 
-// refused names a claim that no job needs, or returns "". With a key that can manage meetings, roomCreate would reach
-// beyond rooms.
-func (r *requestedClaims) refused(managesMeetings bool) string {
+// refused names a claim that is privileged or reaches beyond the job's room, or returns "". LiveKit's server grants the
+// latter, which makes a worker's token nearly as powerful as the API secret.
+func (r *requestedClaims) refused(room string) string {
 	for _, c := range []struct {
 		name string
 		set  bool
@@ -52,7 +49,13 @@ func (r *requestedClaims) refused(managesMeetings bool) string {
 		{"kindDetails", len(r.KindDetails) > 0},
 		{"video.agent", r.Video.Agent},
 		{"video.recorder", r.Video.Recorder},
-		{"video.roomCreate", r.Video.RoomCreate && managesMeetings},
+		{"video.room", r.Video.Room != "" && r.Video.Room != room},
+		{"video.destinationRoom", r.Video.DestinationRoom != ""},
+		{"video.roomCreate", r.Video.RoomCreate},
+		{"video.roomList", r.Video.RoomList},
+		{"video.roomRecord", r.Video.RoomRecord},
+		{"video.ingressAdmin", r.Video.IngressAdmin},
+		{"sip.call", r.SIP.Call},
 		{"sip.admin", r.SIP.Admin},
 		{"agent.admin", r.Agent.Admin},
 		{"agent.simulationAdmin", r.Agent.SimulationAdmin},
@@ -67,8 +70,8 @@ func (r *requestedClaims) refused(managesMeetings bool) string {
 	return ""
 }
 
-// createJobToken signs a token for one of the worker's jobs. Jobs use such tokens for the server API and for other rooms,
-// so only the scope of the worker's API key limits their rooms.
+// createJobToken signs a token for one of the worker's jobs. Jobs use such tokens for the server API, and for further
+// participants such as avatars.
 func (w *worker) createJobToken(r *livekit.CreateJobTokenRequest) *livekit.CreateJobTokenResponse {
 	expires := time.Now().Add(jobTokenTTL)
 	token, err := w.signJobToken(r)
@@ -87,12 +90,9 @@ func (w *worker) signJobToken(r *livekit.CreateJobTokenRequest) (string, error) 
 	if err := json.Unmarshal([]byte(r.Claims), &q); err != nil {
 		return "", fmt.Errorf("the claims are not a valid JSON object: %w", err)
 	}
-	deps := &w.service.deps
-	scope := deps.Config.Current().Scopes.OfKey(w.apiKey)
-	if name := q.refused(scope != nil && len(scope.MeetingsFor) > 0); name != "" {
-		return "", fmt.Errorf("a job cannot request the claim %s; sign such a token with the API secret", name)
+	if name := q.refused(run.Job.Room.GetName()); name != "" {
+		return "", fmt.Errorf("a job can only act on its own room, and cannot request this value of %s; sign such a token with the API secret", name)
 	}
-	q.Video.SIPCall = q.SIP.Call
 	c := &auth.Claims{
 		Identity: q.Identity, Name: q.Name, Kind: q.Kind, Metadata: q.Metadata, Attributes: q.Attributes, Video: &q.Video,
 		RoomConfig: q.RoomConfig, RoomPreset: q.RoomPreset,
@@ -103,7 +103,7 @@ func (w *worker) signJobToken(r *livekit.CreateJobTokenRequest) (string, error) 
 	if c.Identity == run.Job.State.ParticipantIdentity && c.Video.Room == run.Job.Room.GetName() {
 		c.Job = &auth.Job{Key: key, Run: run.Number} // so that RoomOf can reject the agent
 	}
-	return deps.Keys.Mint(w.apiKey, c, jobTokenTTL)
+	return w.service.deps.Keys.Mint(w.apiKey, c, jobTokenTTL)
 }
 
 // runningJob returns the key and the run of a job that the worker is running, or nil. It does not wait for a pass to settle a

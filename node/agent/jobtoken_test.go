@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"maille/node/auth"
-	"maille/node/config"
-	"maille/node/feature"
 	"maille/proto/livekit"
 )
 
@@ -30,7 +28,7 @@ func TestJobToken(t *testing.T) {
 		m.dispatch("standup", "scribe")
 		a := w.accept("scribe")
 		r := w.requestToken(a.Job.Id, `{"identity": "avatar", "name": "Ava", "kind": "Agent", "metadata": "m", "attributes": {"a": "b"},
-			"video": {"roomJoin": true, "room": "side", "canPublish": false}, "sip": {"call": true},
+			"video": {"roomJoin": true, "roomAdmin": true, "room": "standup", "canPublish": false},
 			"iss": "meet", "exp": 9999999999, "mailleUser": "u", "mailleMoved": true, "mailleSession": {"room": "RM_1"}, "mailleJob": {"key": "k"}}`)
 		got, err := s.keys.Verify(r.Token)
 		if err != nil {
@@ -38,7 +36,7 @@ func TestJobToken(t *testing.T) {
 		}
 		want := &auth.Claims{
 			Key: "key", Identity: "avatar", Name: "Ava", Kind: "Agent", Metadata: "m", Attributes: map[string]string{"a": "b"},
-			Video:      &auth.Grants{RoomJoin: true, Room: "side", CanPublish: new(false), SIPCall: true},
+			Video:      &auth.Grants{RoomJoin: true, RoomAdmin: true, Room: "standup", CanPublish: new(false)},
 			RoomConfig: got.RoomConfig, NotBefore: got.NotBefore, Expires: time.Unix(r.ExpiresAt, 0),
 		}
 		if !reflect.DeepEqual(got, want) || got.Expires.Sub(got.NotBefore) != 10*time.Minute {
@@ -55,18 +53,18 @@ func TestJobToken(t *testing.T) {
 }
 
 func TestJobTokenRefusesPrivilegedClaims(t *testing.T) {
-	withNode(t, func(d *feature.Deps) {
-		d.Config.Scopes = config.Scopes{{Name: "meet", Keys: []string{"meet"}, Rooms: []string{"meet-*"}, MeetingsFor: []string{"example.org"}}}
-	}, func(t *testing.T, _ *fixture, m *member) {
-		w := m.register("meet", &livekit.RegisterWorkerRequest{AgentName: "scribe"})
-		m.dispatch("meet-1", "scribe")
+	withNode(t, nil, func(t *testing.T, _ *fixture, m *member) {
+		w := m.scribe()
+		m.dispatch("standup", "scribe")
 		job := w.accept("scribe").Job.Id
 		refused := map[string]string{
 			`{"sha256": "x"}`: "sha256", `{"kind": "egress"}`: "kind", `{"kind": "SIP"}`: "kind", `{"kindDetails": ["forwarded"]}`: "kindDetails",
 			`{"VIDEO": {"AGENT": true}}`: "video.agent", `{"roomConfig": 7}`: "roomConfig", `{} {}`: "JSON", ``: "JSON",
+			`{"video": {"roomAdmin": true, "room": "board"}}`:            "video.room",
+			`{"video": {"room": "standup", "destinationRoom": "board"}}`: "video.destinationRoom",
 		}
-		for _, name := range strings.Fields(`video.agent video.recorder video.roomCreate sip.admin agent.admin agent.simulationAdmin
-			agentThread.all agentDatabase.create agentDatabase.list`) {
+		for _, name := range strings.Fields(`video.agent video.recorder video.roomCreate video.roomList video.roomRecord
+			video.ingressAdmin sip.admin sip.call agent.admin agent.simulationAdmin agentThread.all agentDatabase.create agentDatabase.list`) {
 			claim, grant, _ := strings.Cut(name, ".")
 			text, _ := json.Marshal(map[string]any{claim: map[string]bool{grant: true}})
 			refused[string(text)] = name
@@ -88,7 +86,7 @@ func TestJobTokenNeedsARunningJob(t *testing.T) {
 		other := m.scribe()
 		expect := func(when string, asker *scriptedWorker, granted bool) {
 			t.Helper()
-			if r := asker.requestToken(a.Job.Id, `{"video": {"roomCreate": true}}`); (r.Token != "") != granted {
+			if r := asker.requestToken(a.Job.Id, `{"video": {"roomAdmin": true, "room": "standup"}}`); (r.Token != "") != granted {
 				t.Errorf("%s: error %q", when, r.Error)
 			}
 		}
