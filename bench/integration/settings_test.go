@@ -101,6 +101,7 @@ func TestSizeLimits(t *testing.T) {
 		for want, change := range map[string]func(*auth.Claims){
 			"room name length":            func(c *auth.Claims) { c.Video.Room = long },
 			"participant identity length": func(c *auth.Claims) { c.Identity = long },
+			"name length":                 func(c *auth.Claims) { c.Name = strings.Repeat("x", 301) },
 			"metadata size":               func(c *auth.Claims) { c.Metadata = long },
 			"attribute size":              func(c *auth.Claims) { c.Attributes = attributes },
 		} {

@@ -59,7 +59,7 @@ var limitFields = []Field{
 	},
 	{
 		Key: "limit.max_participant_name_length", Example: "256", ptr: func(c *Config) any { return &c.Limit.MaxParticipantNameLength },
-		Doc: "Bytes in a participant's name when it is updated, at most 524288. 0 means 256.",
+		Doc: "Bytes in a participant's name, at most 524288. 0 means 256, and leaves the name in a token unchecked.",
 	},
 	{
 		Key: "limit.max_data_blob_key_length", Example: "256", ptr: func(c *Config) any { return &c.Limit.MaxDataBlobKeyLength },

@@ -61,7 +61,8 @@ func (s *Service) checkLimits(j *signal.Join) error {
 	if c.Session != nil && j.Request.GetMetadata() == "" && len(j.Request.GetParticipantAttributes()) == 0 {
 		return nil
 	}
-	if err := sizelimit.Set(s.cfg.Config.Current().Limit).CheckJoin(j.Room, j.Identity, c.Metadata, c.Attributes); err != nil {
+	limits := sizelimit.Set(s.cfg.Config.Current().Limit)
+	if err := cmp.Or(limits.CheckJoin(j.Room, j.Identity, c.Metadata, c.Attributes), limits.CheckName(c.Name)); err != nil {
 		return &signal.Error{Status: http.StatusBadRequest, Text: err.Error()}
 	}
 	return nil

@@ -61,13 +61,12 @@ func (s Set) attributeSizes(attributes map[string]string) (size, sizeLK int) {
 	return size, sizeLK
 }
 
-// CheckName checks the name of an ingress's participant.
+// CheckName checks a participant's name. It is not part of CheckJoin, because a phone caller does not choose theirs.
 func (s Set) CheckName(name string) error {
 	return check("name length", len(name), s.MaxParticipantNameLength)
 }
 
-// CheckJoin checks a participant who joins a room. As on LiveKit's server, the limit on its name applies only to
-// updates.
+// CheckJoin checks a participant who joins a room.
 func (s Set) CheckJoin(room, identity, metadata string, attributes map[string]string) error {
 	return cmp.Or(
 		check("participant identity length", len(identity), s.MaxParticipantIdentityLength),
