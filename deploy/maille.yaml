@@ -344,7 +344,7 @@ limit:
   max_room_name_length: 0
   # Bytes in a participant's identity. 0 means 256, the maximum.
   max_participant_identity_length: 0
-  # Bytes in a participant's name when it is updated, at most 524288. 0 means 256.
+  # Bytes in a participant's name, at most 524288. 0 means 256, and leaves the name in a token unchecked.
   max_participant_name_length: 0
   # Bytes in the key of a data blob. With 0, only the limit of 1024 bytes on the encoded key
   # applies.
@@ -377,7 +377,7 @@ webhook:
   # api_key: APIq8mD2
   # Events to send. Empty means all events that LiveKit's server sends, which excludes
   # transcript_ready, minutes_ready and minutes_failed.
-  # events: room_started, room_finished, egress_updated, egress_ended
+  # events: room_started, room_finished, participant_left, egress_updated, egress_ended
 
 # Audit log of who did what, with a hash on each line; see maille audit verify.
 audit:

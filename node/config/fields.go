@@ -275,7 +275,7 @@ var featureFields = []Field{
 		Doc: "The API key from keys that signs webhooks. Empty means the first in alphabetical order.",
 	},
 	{
-		Key: "webhook.events", Example: "room_started, room_finished, egress_updated, egress_ended", ptr: func(c *Config) any { return &c.Webhook.Events },
+		Key: "webhook.events", Example: "room_started, room_finished, participant_left, egress_updated, egress_ended", ptr: func(c *Config) any { return &c.Webhook.Events },
 		Doc: "Events to send. Empty means all events that LiveKit's server sends, which excludes\ntranscript_ready, minutes_ready and minutes_failed.",
 	},
 }

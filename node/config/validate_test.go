@@ -187,7 +187,7 @@ func TestValidate(t *testing.T) {
 		},
 		"webhook event": {
 			func(c *Config) { c.Webhook.Events = []string{"room_stared"} },
-			`webhook.events "room_stared" is not a known event; did you mean "room_started"?; for example: room_started, room_finished, egress_updated, egress_ended`,
+			`webhook.events "room_stared" is not a known event; did you mean "room_started"?; for example: room_started, room_finished, participant_left, egress_updated, egress_ended`,
 		},
 		"audit addresses": {
 			func(c *Config) { c.Audit.Addresses = "none" },
