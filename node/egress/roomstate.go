@@ -159,10 +159,10 @@ func (r *roomState) emptySince() time.Time {
 }
 
 // tiles returns the name, the microphone state and the visible video tracks of each participant.
-func tiles(tracks []media.Recordable, participants []*livekit.ParticipantInfo) []recorder.Participant {
-	out := make([]recorder.Participant, 0, len(participants))
+func tiles(tracks []media.Recordable, participants []*livekit.ParticipantInfo) []file.Participant {
+	out := make([]file.Participant, 0, len(participants))
 	for _, p := range participants {
-		tile := recorder.Participant{Identity: recordedIdentity(p), Name: recordedName(p)}
+		tile := file.Participant{Identity: recordedIdentity(p), Name: recordedName(p)}
 		tile.Interpreter = livekit.Interprets(p)
 		tile.Muted = !slices.ContainsFunc(p.Tracks, func(t *livekit.TrackInfo) bool {
 			return t.Type == livekit.TrackType_AUDIO && t.Source != livekit.TrackSource_SCREEN_SHARE_AUDIO && !t.Muted

@@ -16,7 +16,6 @@ import (
 
 	"maille/bench/encoded"
 	"maille/node/egress/file"
-	"maille/node/egress/recorder"
 	"maille/relay/codec"
 )
 
@@ -31,7 +30,7 @@ func output(t *testing.T, program string, args ...string) []byte {
 }
 
 // noteAt returns a sample of track 9, which holds the notes.
-func noteAt(at time.Duration, n recorder.Note) file.Sample {
+func noteAt(at time.Duration, n file.Note) file.Sample {
 	b, _ := json.Marshal(n)
 	return file.Sample{Track: 9, Time: at, Data: b}
 }
@@ -59,16 +58,16 @@ func TestScenesWithinClips(t *testing.T) {
 		return encoded.Frames(t, "video/VP8", "color="+color+":s="+size+",format=yuv420p", "-frames:v", "1")[0].Data
 	}
 	white, black, gray := keyframe("white", "160x90"), keyframe("black", "160x90"), keyframe("gray", "320x180")
-	cameras := []recorder.Participant{{Identity: "ann", Name: "Ann", Camera: "ann"}, {Identity: "bob", Name: "Bob", Camera: "bob"}}
-	sharing := []recorder.Participant{cameras[0], {Identity: "bob", Name: "Bob", Camera: "bob", Screen: "screen"}}
+	cameras := []file.Participant{{Identity: "ann", Name: "Ann", Camera: "ann"}, {Identity: "bob", Name: "Bob", Camera: "bob"}}
+	sharing := []file.Participant{cameras[0], {Identity: "bob", Name: "Bob", Camera: "bob", Screen: "screen"}}
 	frame := func(track int, at time.Duration, data []byte) file.Sample {
 		return file.Sample{Track: track, Time: at * time.Millisecond, Key: true, Data: data}
 	}
 	p := &file.Chunk{End: length, Tracks: []file.Track{{Number: 9, Codec: file.Notes}}, Samples: []file.Sample{
-		noteAt(0, recorder.Note{Participants: &cameras, Speaker: &cameras[0].Identity}), frame(1, 0, white), frame(2, 0, black),
-		noteAt(600*time.Millisecond, recorder.Note{Speaker: &cameras[1].Identity}),
+		noteAt(0, file.Note{Participants: &cameras, Speaker: &cameras[0].Identity}), frame(1, 0, white), frame(2, 0, black),
+		noteAt(600*time.Millisecond, file.Note{Speaker: &cameras[1].Identity}),
 		frame(2, 800, gray), // the higher layer
-		noteAt(1600*time.Millisecond, recorder.Note{Participants: &sharing}), frame(3, 1600, white),
+		noteAt(1600*time.Millisecond, file.Note{Participants: &sharing}), frame(3, 1600, white),
 		frame(3, 3000, black), // the next slide
 	}}
 	for i, name := range []string{"ann", "bob", "screen"} {

@@ -14,7 +14,6 @@ import (
 
 	"maille/node/egress/file"
 	"maille/node/egress/graphics"
-	"maille/node/egress/recorder"
 	"maille/node/util/ffmpeg"
 	"maille/relay/fault"
 )
@@ -122,7 +121,7 @@ func (f *compositor) frameSize(r *trackBuffer, keyframe []byte) (size image.Poin
 }
 
 func (f *compositor) note(s file.Sample) error {
-	var n recorder.Note
+	var n file.Note
 	if err := json.Unmarshal(s.Data, &n); err != nil {
 		return fmt.Errorf("decode recording metadata: %w", err)
 	}

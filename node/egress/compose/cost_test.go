@@ -87,7 +87,7 @@ func recordMeeting(t *testing.T, stage recorder.Stage, participants int, audio [
 			return sid
 		}
 		publish("audio", relay.Audio, "audio/opus", layer{packets: audio})
-		scene.Participants = append(scene.Participants, recorder.Participant{Identity: who, Name: who, Camera: publish("video", relay.Video, "video/VP8", camera...)})
+		scene.Participants = append(scene.Participants, file.Participant{Identity: who, Name: who, Camera: publish("video", relay.Video, "video/VP8", camera...)})
 	}
 	r.Record(scene)
 	wg.Wait()

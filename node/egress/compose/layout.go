@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"maille/node/egress/file"
 	"maille/node/egress/graphics"
-	"maille/node/egress/recorder"
 )
 
 // tile is a participant, a screen share, or the counter of participants who are not shown, and its place in the frame.
@@ -47,7 +47,7 @@ const (
 // arrange returns the tiles of a layout. The large tile, if there is one, comes first. A screen share takes it from the
 // speaker, and switches the grid to the speaker layout, so that its text is large enough to read. Calling arrange again
 // with the same arguments gives the same result.
-func (s *seating) arrange(layout string, participants []recorder.Participant, speaker string, width, height int) []tile {
+func (s *seating) arrange(layout string, participants []file.Participant, speaker string, width, height int) []tile {
 	all := candidates(participants, speaker, light(layout))
 	s.noteSpeaker(speaker)
 	if len(all) == 0 {
@@ -79,7 +79,7 @@ func (s *seating) arrange(layout string, participants []recorder.Participant, sp
 }
 
 // candidates returns a tile for each screen share, followed by one for each participant.
-func candidates(participants []recorder.Participant, speaker string, light bool) (tiles []tile) {
+func candidates(participants []file.Participant, speaker string, light bool) (tiles []tile) {
 	for _, p := range participants {
 		if p.Screen != "" {
 			tiles = append(tiles, tile{occupant: occupant{p.Identity, true}, name: p.Name, source: p.Screen, noCrop: true, light: light})

@@ -9,16 +9,16 @@ import (
 	"pgregory.net/rapid"
 
 	_ "maille/bench/fixedseed"
-	"maille/node/egress/recorder"
+	"maille/node/egress/file"
 )
 
 // In every layout, tiles stay inside the frame, do not overlap, and have even positions and dimensions.
 // Interpreters are always shown, on at least a quarter of the width.
 func TestTilesDoNotOverlap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		participants := make([]recorder.Participant, rapid.IntRange(0, 40).Draw(t, "people"))
+		participants := make([]file.Participant, rapid.IntRange(0, 40).Draw(t, "people"))
 		for i := range participants {
-			participants[i] = recorder.Participant{Identity: fmt.Sprint(i), Camera: fmt.Sprint("c", i)}
+			participants[i] = file.Participant{Identity: fmt.Sprint(i), Camera: fmt.Sprint("c", i)}
 			if rapid.IntRange(0, 5).Draw(t, "screen") == 0 {
 				participants[i].Screen = fmt.Sprint("s", i)
 			}
@@ -53,7 +53,7 @@ func TestTilesDoNotOverlap(t *testing.T) {
 }
 
 func TestMainTile(t *testing.T) {
-	participants := []recorder.Participant{{Identity: "ann", Camera: "a"}, {Identity: "bob", Camera: "b"}, {Identity: "cleo"}}
+	participants := []file.Participant{{Identity: "ann", Camera: "a"}, {Identity: "bob", Camera: "b"}, {Identity: "cleo"}}
 	first := func(layout string) string {
 		return new(seating).arrange(layout, participants, "bob", 1280, 720)[0].source
 	}

@@ -11,7 +11,6 @@ import (
 
 	"maille/bench/encoded"
 	"maille/node/egress/file"
-	"maille/node/egress/recorder"
 	"maille/relay/codec"
 )
 
@@ -55,9 +54,9 @@ func TestUndecodableTrackIsLeftOut(t *testing.T) {
 		{"huge", codec.VP8, sized(16383, 16383)},
 		{"narrow", codec.VP8, sized(16383, 1)},
 	} {
-		participants := []recorder.Participant{{Identity: "ann", Camera: "TR_ann"}, {Identity: "guest", Camera: "TR_guest"}}
+		participants := []file.Participant{{Identity: "ann", Camera: "TR_ann"}, {Identity: "guest", Camera: "TR_guest"}}
 		speaker := "ann"
-		note, _ := json.Marshal(recorder.Note{Participants: &participants, Speaker: &speaker})
+		note, _ := json.Marshal(file.Note{Participants: &participants, Speaker: &speaker})
 		ann, good := cameraOf(t, 1, "TR_ann", frames, slices.Clone)
 		guest, bad := cameraOf(t, 2, "TR_guest", frames, tc.spoil)
 		guest.Codec = tc.codec

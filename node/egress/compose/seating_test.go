@@ -10,12 +10,12 @@ import (
 	"pgregory.net/rapid"
 
 	_ "maille/bench/fixedseed"
-	"maille/node/egress/recorder"
+	"maille/node/egress/file"
 )
 
 // listeners returns n participants without video, whose identities are "0", "1" and so on.
-func listeners(n int) []recorder.Participant {
-	out := make([]recorder.Participant, n)
+func listeners(n int) []file.Participant {
+	out := make([]file.Participant, n)
 	for i := range out {
 		out[i].Identity = fmt.Sprint(i)
 	}
@@ -102,7 +102,7 @@ func TestSeatingIsStable(t *testing.T) {
 			case "camera":
 				p.Camera = map[string]string{"": "c" + p.Identity}[p.Camera]
 			case "join":
-				participants = slices.Insert(participants, i, recorder.Participant{Identity: fmt.Sprint("new", step)})
+				participants = slices.Insert(participants, i, file.Participant{Identity: fmt.Sprint("new", step)})
 			case "leave":
 				if len(participants) > 2 {
 					participants = slices.Delete(participants, i, i+1)
@@ -138,7 +138,7 @@ func TestSeatingIsStable(t *testing.T) {
 
 // Notes that an older release stored do not say who is muted, so nobody is marked.
 func TestMutedIcon(t *testing.T) {
-	var n recorder.Note
+	var n file.Note
 	if err := json.Unmarshal([]byte(`{"people":[{"identity":"ann","name":"Ann","camera":"a"},{"identity":"bob","name":"Bob","muted":true}]}`), &n); err != nil {
 		t.Fatal(err)
 	}

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"maille/node/egress/recorder"
+	"maille/node/egress/file"
 )
 
 // Stage follows the notes of a recording and knows which tiles they result in. The recorder uses one to choose what to
@@ -13,7 +13,7 @@ import (
 type Stage struct {
 	width, height int
 	layout        string
-	participants  []recorder.Participant
+	participants  []file.Participant
 	speaker       string
 	seating       seating
 	tiles         []tile
@@ -23,7 +23,7 @@ type Stage struct {
 func NewStage(v Video) *Stage { return &Stage{width: v.Width, height: v.Height, layout: v.Layout} }
 
 // Apply implements recorder.Stage.
-func (s *Stage) Apply(n recorder.Note) {
+func (s *Stage) Apply(n file.Note) {
 	if n.Takeover {
 		s.participants, s.speaker, s.seating = nil, "", seating{}
 	}
@@ -41,7 +41,7 @@ func (s *Stage) Apply(n recorder.Note) {
 
 // published reports whether a track is a participant's camera or screen share, whether or not it is shown.
 func (s *Stage) published(sid string) bool {
-	return slices.ContainsFunc(s.participants, func(p recorder.Participant) bool { return p.Camera == sid || p.Screen == sid })
+	return slices.ContainsFunc(s.participants, func(p file.Participant) bool { return p.Camera == sid || p.Screen == sid })
 }
 
 const (

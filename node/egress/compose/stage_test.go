@@ -13,7 +13,6 @@ import (
 
 	"maille/bench/encoded"
 	"maille/node/egress/file"
-	"maille/node/egress/recorder"
 )
 
 // simulcastSizes are the default layers of a 720p camera.
@@ -37,12 +36,12 @@ func TestLayerFitsTile(t *testing.T) {
 		participants := listeners(tc.participants)
 		participants[0].Camera = "camera"
 		s := NewStage(Video{Width: 1280, Height: 720, Layout: tc.layout})
-		s.Apply(recorder.Note{Participants: &participants})
+		s.Apply(file.Note{Participants: &participants})
 		if got, shown := s.Layer("camera", tc.layers); got != tc.want || !shown {
 			t.Errorf("%+v: layer %d, shown %v", tc, got, shown)
 		}
 		participants[0].Screen = "screen"
-		s.Apply(recorder.Note{Participants: &participants})
+		s.Apply(file.Note{Participants: &participants})
 		if got, shown := s.Layer("screen", simulcastSizes); got != highest || !shown {
 			t.Errorf("%+v: the screen share gets layer %d, shown %v", tc, got, shown)
 		}
@@ -53,9 +52,9 @@ func TestLayerFitsTile(t *testing.T) {
 func TestStagesAgreeAfterTakeover(t *testing.T) {
 	participants, speaker, v := listeners(30), "29", Video{Width: 1280, Height: 720}
 	compositor, successor := NewStage(v), NewStage(v)
-	compositor.Apply(recorder.Note{Participants: &participants, Speaker: &speaker})
+	compositor.Apply(file.Note{Participants: &participants, Speaker: &speaker})
 	for _, s := range []*Stage{compositor, successor} {
-		s.Apply(recorder.Note{Participants: &participants, Takeover: true})
+		s.Apply(file.Note{Participants: &participants, Takeover: true})
 	}
 	if !reflect.DeepEqual(compositor.tiles, successor.tiles) {
 		t.Errorf("the compositor shows\n%v\nand the recorder subscribes to\n%v", compositor.tiles, successor.tiles)

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"maille/node/egress/file"
-	"maille/node/egress/recorder"
 )
 
 func TestRostersCombineWritersWhileTheyOverlap(t *testing.T) {
@@ -22,12 +21,12 @@ func TestRostersCombineWritersWhileTheyOverlap(t *testing.T) {
 		{1, 30 * time.Second, "d", "d"},
 		{1, 40 * time.Second, "", ""},
 	} {
-		list := []recorder.Participant{}
+		list := []file.Participant{}
 		for _, who := range tc.listed {
-			list = append(list, recorder.Participant{Identity: string(who)})
+			list = append(list, file.Participant{Identity: string(who)})
 		}
-		data, _ := json.Marshal(recorder.Note{Participants: &list})
-		var n recorder.Note
+		data, _ := json.Marshal(file.Note{Participants: &list})
+		var n file.Note
 		if err := json.Unmarshal(r.combine(tc.from, file.Sample{Time: tc.at, Data: data}).Data, &n); err != nil {
 			t.Fatal(err)
 		}

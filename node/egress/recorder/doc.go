@@ -9,6 +9,7 @@ import (
 	"image"
 	"time"
 
+	"maille/node/egress/file"
 	"maille/relay/track"
 )
 
@@ -45,7 +46,7 @@ type Scene struct {
 	// Lost is set while nobody is present because the last participant has disappeared without leaving.
 	Lost bool
 	// Participants and Layout are stored as metadata in a recording that will be composited. Participants may be nil.
-	Participants []Participant
+	Participants []file.Participant
 	Layout       string
 }
 

@@ -9,37 +9,12 @@ import (
 	"maille/relay"
 )
 
-// Note is a timed update to a recording's metadata. Only the fields that are set change. The compositor uses notes to
-// lay out the tracks.
-type Note struct {
-	Layout       *string        `json:"layout,omitempty"`
-	Participants *[]Participant `json:"people,omitempty"`
-	// Speaker is the identity of the loudest participant, or "" if no one is speaking.
-	Speaker *string `json:"speaker,omitempty"`
-	// Takeover is set in the first note of a node that continues the recording. That node knows neither the participants
-	// nor the speakers of earlier notes.
-	Takeover bool `json:"takeover,omitempty"`
-}
-
-// Participant describes a participant's tile in the layout. Camera and Screen are the SIDs of the published tracks, or
-// "".
-type Participant struct {
-	Identity string `json:"identity"`
-	Name     string `json:"name"`
-	Camera   string `json:"camera,omitempty"`
-	Screen   string `json:"screen,omitempty"`
-	// Muted is set if the participant publishes no microphone, or has muted it.
-	Muted bool `json:"muted,omitempty"`
-	// Interpreter is set for a sign-language interpreter, whose camera is in every layout.
-	Interpreter bool `json:"interpreter,omitempty"`
-}
-
 // notesUID is the UID of the metadata track. The UIDs of other tracks are hashes.
 const notesUID = 2
 
 // describe adds a note for any changes in the scene.
 func (r *Recorder) describe(s Scene) {
-	n := Note{Takeover: r.cfg.Stage != nil && r.cfg.Takeover && !r.described}
+	n := file.Note{Takeover: r.cfg.Stage != nil && r.cfg.Takeover && !r.described}
 	r.described = true
 	if s.Participants != nil && !slices.Equal(s.Participants, r.scene.Participants) {
 		n.Participants = &s.Participants
@@ -47,13 +22,13 @@ func (r *Recorder) describe(s Scene) {
 	if s.Layout != r.scene.Layout {
 		n.Layout = &s.Layout
 	}
-	if r.scene = s; n != (Note{}) {
+	if r.scene = s; n != (file.Note{}) {
 		r.note(n)
 	}
 }
 
 // note adds a note to the current chunk. Notes added before the recording starts get time 0.
-func (r *Recorder) note(n Note) {
+func (r *Recorder) note(n file.Note) {
 	if r.cfg.Stage != nil {
 		r.cfg.Stage.Apply(n)
 	}

@@ -164,7 +164,7 @@ func (r *Recorder) run() {
 			r.flow.observe(time.Duration(now), r.expectsMedia(), r.scene.Present)
 		}
 		if who, changed := r.speakers.activeSpeaker(now); changed && r.cfg.Loudest {
-			r.note(Note{Speaker: &who})
+			r.note(file.Note{Speaker: &who})
 			r.setSources(r.visible(r.scene.Sources))
 		}
 		r.maybeCut(now)

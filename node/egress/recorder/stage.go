@@ -3,13 +3,14 @@ package recorder
 import (
 	"image"
 
+	"maille/node/egress/file"
 	"maille/relay"
 )
 
 // Stage knows which video tracks a composite shows, and how large. Only the Recorder's goroutine calls it.
 type Stage interface {
 	// Apply is called with every note, in order.
-	Apply(Note)
+	Apply(file.Note)
 	// Layer returns the lowest spatial layer that is large enough for a track's tile, or len(layers) for the highest one.
 	// shown is false if the track has no tile.
 	Layer(sid string, layers []image.Point) (spatial int, shown bool)
