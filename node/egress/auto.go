@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/cluster"
 	"maille/node/egress/plan"
 	"maille/node/egress/statemachine"
 	"maille/node/room/events"
@@ -127,14 +128,22 @@ func digest(b []byte) string {
 	return base32.StdEncoding.EncodeToString(sum[:])[:14]
 }
 
-// run checks the rooms for which this node is first in line, until ctx is done.
+// checks reports whether this node checks a room. Only the room's nodes know its participants.
+func (a *autoStarter) checks(room *meshpb.Room) bool {
+	serving := state.ServingNodes(room)
+	return a.cluster.Designated(cluster.Chore{
+		Delay: autoCheckInterval, Eligible: func(node string) bool { return slices.Contains(serving, node) },
+	})
+}
+
+// run checks this node's share of the rooms until ctx is done.
 func (a *autoStarter) run(ctx context.Context) {
 	var noticed map[string]time.Time // since when recordings have been missing, by egress ID
 	for pause.For(ctx, autoCheckInterval) {
 		before := noticed
 		noticed = make(map[string]time.Time)
 		for room := range a.deps.Raft.State().RoomsOn(a.cluster.Self()) {
-			if auto := a.settings(room); auto != nil && a.cluster.Turn(state.ServingNodes(room)) == 0 {
+			if auto := a.settings(room); auto != nil && a.checks(room) {
 				a.check(room, auto, before, noticed)
 			}
 		}
