@@ -61,7 +61,7 @@ func (g *Grants) GetCanPublishData() bool { return or(g.CanPublishData, g.GetCan
 func (g *Grants) GetCanUpdateOwnMetadata() bool { return or(g.CanUpdateOwnMetadata, false) }
 
 func (g *Grants) Permission() *livekit.ParticipantPermission {
-	sources := g.sources()
+	sources := g.Sources()
 	p := &livekit.ParticipantPermission{
 		CanSubscribe:          g.GetCanSubscribe(),
 		CanPublish:            g.GetCanPublish() && (len(sources) > 0 || len(g.CanPublishSources) == 0),
@@ -77,9 +77,9 @@ func (g *Grants) Permission() *livekit.ParticipantPermission {
 	return p
 }
 
-// sources returns CanPublishSources as protobuf values. It omits a name that it does not know, because the value UNKNOWN
+// Sources returns CanPublishSources as protobuf values. It omits a name that it does not know, because the value UNKNOWN
 // allows both audio and video. An empty result therefore does not mean that every source is allowed.
-func (g *Grants) sources() []livekit.TrackSource {
+func (g *Grants) Sources() []livekit.TrackSource {
 	var out []livekit.TrackSource
 	for _, s := range g.CanPublishSources {
 		if v, known := livekit.TrackSource_value[strings.ToUpper(s)]; known {
