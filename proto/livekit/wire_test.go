@@ -97,7 +97,10 @@ var fields = map[protoreflect.ProtoMessage]string{
 15 stream_trailer Trailer
 16 sequence uint32
 17 participant_sid string
-18 encrypted_packet EncryptedPacket`,
+18 encrypted_packet EncryptedPacket
+19 metadata map
+20 data_stream_on_behalf_of_identity string
+21 data_stream_actual_sender_identity string`,
 	&livekit.SimulcastCodec{}: `1 codec string
 2 cid string
 4 layers VideoLayer
