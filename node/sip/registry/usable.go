@@ -24,11 +24,9 @@ func checkUsableInbound(old, t *livekit.SIPInboundTrunkInfo) error {
 	)
 }
 
+// checkUsableOutbound accepts any number, because an outbound trunk's is only presented, and never matched.
 func checkUsableOutbound(old, t *livekit.SIPOutboundTrunkInfo) error {
-	return cmp.Or(
-		checkAdded("address", []string{old.GetAddress()}, []string{t.Address}, checkHostPort),
-		checkAdded("numbers", old.GetNumbers(), t.Numbers, config.CheckSIPNumber),
-	)
+	return checkAdded("address", []string{old.GetAddress()}, []string{t.Address}, checkHostPort)
 }
 
 func checkUsableRule(old, rule *livekit.SIPDispatchRuleInfo) error {

@@ -39,7 +39,7 @@ func TestUnusableTrunksAndRulesAreRefused(t *testing.T) {
 		for _, number := range []string{"sip:+331", "TEL:+331", "+331@example.org", "<PHONE_NUMBER>"} {
 			inbound(&livekit.SIPInboundTrunkUpdate{Numbers: add(number)})
 			inbound(&livekit.SIPInboundTrunkUpdate{AllowedNumbers: add(number)})
-			outbound(&livekit.SIPOutboundTrunkUpdate{Numbers: add(number)}, codes.InvalidArgument)
+			outbound(&livekit.SIPOutboundTrunkUpdate{Numbers: add(number)}, codes.OK)
 			rule := direct("1")
 			rule.InboundNumbers = []string{number}
 			wantCode(t, rule, errOf(n.createRule(ctx, &livekit.CreateSIPDispatchRuleRequest{DispatchRule: rule})), codes.InvalidArgument)
