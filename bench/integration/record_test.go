@@ -18,7 +18,7 @@ import (
 )
 
 // webmFile parses a WebM recording and returns each track's sample timestamps and the duration declared in the file.
-func webmFile(t *testing.T, path string) (samples map[uint64][]time.Duration, length time.Duration) {
+func webmFile(t testing.TB, path string) (samples map[uint64][]time.Duration, length time.Duration) {
 	t.Helper()
 	f, err := os.Open(path)
 	check(t, err)
