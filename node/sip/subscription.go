@@ -33,18 +33,16 @@ type notification struct {
 // parseNotification returns false if req belongs to another event package. Some phone systems omit the Event and
 // Subscription-State headers.
 func parseNotification(req *sip.Request) (n notification, ok bool) {
-	for _, event := range tokens(req, "Event", "o") {
-		name, parameters := splitHeaderValue(event)
+	if events := tokens(req, "Event", "o"); len(events) > 0 {
+		name, parameters := splitHeaderValue(events[0])
 		if name != "refer" {
 			return n, false
 		}
 		n.id = parseUint32(parameter(parameters, "id"))
-		break
 	}
-	for _, state := range tokens(req, "Subscription-State") {
-		name, parameters := splitHeaderValue(state)
+	if states := tokens(req, "Subscription-State"); len(states) > 0 {
+		name, parameters := splitHeaderValue(states[0])
 		n.terminated, n.expires = name == "terminated", time.Duration(parseUint32(parameter(parameters, "expires")))*time.Second
-		break
 	}
 	body := req.Body()
 	line, _, _ := strings.Cut(strings.TrimSpace(string(body[:min(len(body), siptext.MaxHeader)])), "\n")
