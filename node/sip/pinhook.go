@@ -10,6 +10,7 @@ import (
 
 	"maille/node/limits/destination"
 	"maille/node/util/httpclient"
+	"maille/node/util/pause"
 	"maille/node/util/redact"
 	"maille/relay/backoff"
 )
@@ -56,7 +57,7 @@ func (c *call) inquire(pin string) *inquiry {
 				return
 			}
 			c.log.Warn("PIN hook failed; check sip.pin_hook and the backend", "err", err)
-			sleep(ctx, hookBackoff.Delay(attempt))
+			pause.For(ctx, hookBackoff.Delay(attempt))
 		}
 	})
 	return i
@@ -75,16 +76,9 @@ func (c *call) awaitHookLimit(ctx context.Context) bool {
 		if polls == 0 {
 			c.service.counts.add(hookDelayed)
 		}
-		sleep(ctx, hookPollInterval)
+		pause.For(ctx, hookPollInterval)
 	}
 	return false
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }
 
 // postPIN sends one request, which continues after the caller has joined. The error explains any result other than
