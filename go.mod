@@ -2,6 +2,9 @@ module maille
 
 go 1.27.0
 
+// Earlier releases have CVE-2026-97054.
+toolchain go1.27.4
+
 // Every second certificate of ffmpeg 8.0 has a negative serial number. Clients are proven by a fingerprint, and nodes by their CA.
 godebug x509negativeserial=1
 
