@@ -61,7 +61,7 @@ function work(c, url, access) {
 async function register(ctx) {
   const worker = await Person.open(ctx, { name: "worker", url: nodes.lyon.ws, region: "lyon" });
   ctx.people.worker = worker;
-  await worker.do(5, work, worker.url, token("", "worker", { grants: { agent: true } }));
+  await worker.do(5, work, worker.url, token("", "worker", { grants: { agent: true, roomJoin: false } }));
   await until("the worker is registered", 8, async () => (await worker.seen({ type: "registered" })).length === 1 || "no answer");
 }
 
