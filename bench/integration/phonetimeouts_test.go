@@ -26,6 +26,7 @@ func TestRequestsOwnRingingTimeoutApplies(t *testing.T) {
 		caller, callee := c.telephone("paris", "+33601"), c.carrier("paris") // the caller's trunk accepts REFER, and reports nothing
 		defer caller.close()
 		defer callee.close()
+		callee.ended.Store(true) // it never answers, so it has no call to hang up
 		time.Sleep(time.Second)
 		trunk, start := api.trunk(callee.address, carrierPassword), time.Now()
 		wantTimeout := func(what, code, want string) {

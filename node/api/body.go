@@ -29,6 +29,11 @@ func setReadTimeout(w http.ResponseWriter, d time.Duration) {
 	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(d))
 }
 
+// setWriteTimeout is like setReadTimeout, for the response.
+func setWriteTimeout(w http.ResponseWriter, d time.Duration) {
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(d))
+}
+
 // readBody reads the request. A large one counts against bufferLimit until release is called.
 func (x *exchange) readBody(ctx context.Context) (body []byte, release func(), err error) {
 	release = func() {}
@@ -49,8 +54,10 @@ func (x *exchange) readBody(ctx context.Context) (body []byte, release func(), e
 		release()
 		return nil, nil, readError(err)
 	}
-	// net/http cancels the request's context if the deadline expires while the method runs.
-	_ = http.NewResponseController(x.w).SetReadDeadline(time.Time{})
+	// A method can outlast the server's timeouts, as when a phone rings. net/http would then cancel the request's context,
+	// and drop the response.
+	controller := http.NewResponseController(x.w)
+	_, _ = controller.SetReadDeadline(time.Time{}), controller.SetWriteDeadline(time.Time{})
 	return body, release, nil
 }
 
@@ -75,6 +82,6 @@ func (x *exchange) writeBody(body []byte, releaseSlot func()) {
 		releaseSlot()
 	}
 	x.w.Header().Set("Content-Type", x.contentType)
-	_ = http.NewResponseController(x.w).SetWriteDeadline(time.Now().Add(transferTimeout(size)))
+	setWriteTimeout(x.w, transferTimeout(size))
 	_, _ = x.w.Write(body)
 }

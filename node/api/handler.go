@@ -173,6 +173,7 @@ func (x *exchange) serve() error {
 		return err
 	}
 	defer releaseBody()
+	defer setWriteTimeout(x.w, smallBodyTimeout) // for an error, which the caller writes
 
 	releaseSlot, err := x.takeSlot(ctx)
 	if err != nil {
