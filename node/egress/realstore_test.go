@@ -93,9 +93,11 @@ func TestRealStoreDies(t *testing.T) {
 					t.Logf("%v, left in the bucket: %q", info, left)
 				}
 			}()
+			// The recording can end before the failed node has added the chunks on its disk.
 			until(t, "all files are there", func() bool {
+				salvaged := len(storage.Unfinished(m.node("lyon").dir)) == 0
 				info = m.get("paris", id)
-				return ended(info) && !missingFile(info)
+				return salvaged && proto.Equal(info, m.get("lyon", id)) && ended(info) && !missingFile(info)
 			})
 			if info.Status != livekit.EgressStatus_EGRESS_COMPLETE || info.Error != "" {
 				t.Fatalf("in the end: %s, %q", info.Status, info.Error)
@@ -106,7 +108,7 @@ func TestRealStoreDies(t *testing.T) {
 				length += time.Duration(f.Duration)
 				want[f.Filename] = f.Size
 			}
-			if length < 8*time.Second || len(want) != len(info.FileResults) {
+			if length < 8*time.Second || len(want) != len(info.FileResults) || tc.ending && len(want) != 1 {
 				t.Errorf("%v in %v", length, info.FileResults)
 			}
 			var files map[string]int64
