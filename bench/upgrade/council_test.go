@@ -100,7 +100,7 @@ func TestSittingContinuesThroughUpgradeAndRollback(t *testing.T) {
 	c.expect("POST polls/v/record", `{"ballots": [{"number": 1, "choice": 0}], `+nonce+`}`, "200 ")
 
 	c.finishUpgrade()
-	c.expect("POST polls/v/record", `{"ballots": [{"number": 2, "choice": 0}], `+nonce+`}`, "200 ")
+	c.expect("POST polls/v/record", `{"ballots": [{"number": 0, "choice": 0}], `+nonce+`}`, "200 ")
 	c.restart(c.older)
 	c.expect("POST polls/v/close", "{}", "204 ")
 	c.restart(c.newer)
