@@ -8,6 +8,7 @@ import { all } from "../network/deployment.mjs";
 import { actions } from "./actions.mjs";
 import { faults } from "./faults.mjs";
 import { rosterEntry } from "./page/roster.mjs";
+import { TYPES } from "./programcheck.mjs";
 import { Programs } from "./programs.mjs";
 import { IDENTITIES, REGIONS } from "./schedule.mjs";
 
@@ -97,7 +98,9 @@ export class Burst {
     if (!rolling) return void await all(steps.map(run));
     for (const step of steps) {
       await faults[step.op](this, step);
-      await all([this.rig.healthy(), this.#connected(), this.programs.flowing()]);
+      // After a move to a node of v1.4.0, the newest SDK has no data tracks until its next. The final check includes frames.
+      const types = step.op === "upgrade" ? TYPES.filter((type) => type !== "frame") : TYPES;
+      await all([this.rig.healthy(), this.#connected(), this.programs.flowing(types)]);
     }
   }
 

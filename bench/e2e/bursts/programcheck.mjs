@@ -2,6 +2,7 @@
 import { PROGRAMS } from "./schedule.mjs";
 
 const RELIABLE_TYPES = ["message", "text", "file", "rpc"];
+export const TYPES = [...RELIABLE_TYPES, "frame", "audio"];
 // How long a packet may take to reach a second node. The SDK resends only its last one after a crash.
 const IN_FLIGHT_MS = 500;
 
@@ -27,17 +28,18 @@ const ofKind = (events, kind) => events.filter((event) => event.kind === kind);
  * Lists what has not reached each participant from each other one since a time.
  * @param {Event[]} events
  * @param {number} since
+ * @param {string[]} [types]
  * @returns {string[]}
  */
-export function stalled(events, since) {
+export function stalled(events, since, types = TYPES) {
   const recent = events.filter(({ at }) => at >= since);
   const started = new Set(ofKind(recent, "started").map(({ type, item }) => key(type, item)));
   const flowing = new Set(recent
     .filter(({ kind, type, item }) => kind === "heard" || (kind === "received" && started.has(key(type, item))))
     .map(({ peer, identity, type = "audio" }) => key(peer, identity, type)));
   return pairs.flatMap(([from, to]) => {
-    const types = [...RELIABLE_TYPES, "frame", ...(PROGRAMS[from].microphone ? ["audio"] : [])];
-    const missing = types.filter((type) => !flowing.has(key(from, to, type)));
+    const sent = types.filter((type) => type !== "audio" || PROGRAMS[from].microphone);
+    const missing = sent.filter((type) => !flowing.has(key(from, to, type)));
     return missing.length > 0 ? [`${to} gets no ${missing.join(", ")} from ${from}`] : [];
   });
 }

@@ -71,12 +71,13 @@ export class Programs {
 
   /**
    * Waits until each participant has received something new of every type from each other one.
+   * @param {string[]} [types]
    * @returns {Promise<void>}
    */
-  flowing() {
+  flowing(types) {
     const since = Date.now();
     return until("everything flows between the Python participants", 7,
-      () => stalled(this.events, since).join("\n") || true);
+      () => stalled(this.events, since, types).join("\n") || true);
   }
 
   /**
