@@ -2,6 +2,7 @@ package integration
 
 import (
 	"encoding/base64"
+	"net/http"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -58,5 +59,36 @@ func TestRequestsOwnRingingTimeoutApplies(t *testing.T) {
 		if api.meta["sip_status_code"] != "408" || failure.Reason != livekit.SIPTransferReason_STR_RINGING_TIMEOUT || failure.TransferId != api.meta["sip_transfer_id"] {
 			t.Errorf("the transfer's error has the metadata %v and the detail %v", api.meta, failure)
 		}
+	})
+}
+
+// withHeader adds a header to each request.
+type withHeader struct {
+	http.RoundTripper
+	name, value string
+}
+
+func (h withHeader) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	r.Header.Set(h.name, h.value)
+	return h.RoundTripper.RoundTrip(r)
+}
+
+func TestPhoneRingsWhileTheRequestWaits(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
+	synctest.Test(t, func(t *testing.T) {
+		c := StartWith(t, 242, 20*time.Millisecond, enableSIP, "paris")
+		api, callee := c.backend("paris", phoneGrants), c.carrier("paris")
+		defer callee.close()
+		callee.ended.Store(true) // it never answers, so it has no call to hang up
+		api.http.Transport = withHeader{api.http.Transport, "X-Twirp-Timeout-Ms", "100000"}
+		trunk, start := api.trunk(callee.address, carrierPassword), time.Now()
+		code := api.call("SIP/CreateSIPParticipant", &livekit.CreateSIPParticipantRequest{
+			SipTrunkId: trunk, SipCallTo: "away", RoomName: "standup", WaitUntilAnswered: true,
+		}, new(livekit.SIPParticipantInfo))
+		if took := time.Since(start); code == "" || (took-100*time.Second).Abs() > time.Second {
+			t.Errorf("%q after %v, want an error after 100 s", code, took)
+		}
+		c.waitFor(waitTimeout, "a CANCEL", callee.canceled.Load)
 	})
 }

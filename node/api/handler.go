@@ -166,7 +166,9 @@ func (x *exchange) serve() error {
 	}
 	defer releaseRequest()
 
-	ctx, cancel := context.WithTimeout(WithKey(x.r.Context(), claims.Key), timeout(x.r.Header, x.method.timeout))
+	requested := requestedTimeout(x.r.Header)
+	ctx := context.WithValue(WithKey(x.r.Context(), claims.Key), timeoutOfCaller{}, requested)
+	ctx, cancel := context.WithTimeout(ctx, timeout(requested, x.method.timeout))
 	defer cancel()
 	body, releaseBody, err := x.readBody(ctx)
 	if err != nil {
@@ -262,10 +264,18 @@ func (x *exchange) execute(ctx context.Context, claims *auth.Claims, body []byte
 	return response, nil
 }
 
-func timeout(h http.Header, methodTimeout time.Duration) time.Duration {
+// requestedTimeout returns 0 if the header is absent or invalid.
+func requestedTimeout(h http.Header) time.Duration {
 	ms, err := strconv.ParseUint(h.Get("X-Twirp-Timeout-Ms"), 10, 31)
-	if err != nil || ms == 0 {
+	if err != nil {
+		return 0
+	}
+	return time.Duration(ms) * time.Millisecond
+}
+
+func timeout(requested, methodTimeout time.Duration) time.Duration {
+	if requested == 0 {
 		return max(callTimeout, methodTimeout)
 	}
-	return min(time.Duration(ms)*time.Millisecond, max(maxTimeout, methodTimeout))
+	return min(requested, max(maxTimeout, methodTimeout))
 }

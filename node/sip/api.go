@@ -82,6 +82,9 @@ func (s *Service) forwardCall(ctx context.Context, q *livekit.CreateSIPParticipa
 	}
 	timeout := setupTimeout
 	if q.WaitUntilAnswered {
+		if patience := api.RequestedTimeout(ctx); q.RingingTimeout.AsDuration() <= 0 && patience > answerTimeout {
+			q.RingingTimeout = durationpb.New(min(patience, unattendedRingingTimeout))
+		}
 		timeout += ringingTimeoutOf(q)
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
