@@ -25,6 +25,12 @@ const restartAfter = (signal) => async ({ served }, { node, duration }) => {
   served.spawn(node);
 };
 
+/** The nodes' drain_s is too short to move everyone. */
+async function drainAndRestart(rig, step) {
+  await rig.cli(step.node, "node", "drain", "--wait");
+  await restartAfter("SIGTERM")(rig, step);
+}
+
 async function cut({ network, cuts }, from, to, duration) {
   const key = `${from} ${to}`;
   cuts[key] = (cuts[key] ?? 0) + 1;
@@ -37,14 +43,10 @@ async function cut({ network, cuts }, from, to, duration) {
 export const faults = {
   kill: ofProcess("down", restartAfter("SIGKILL")),
   stop: ofProcess("stopping", restartAfter("SIGTERM")),
-  // The nodes' drain_s is too short to move everyone.
-  restart: ofProcess("stopping", async (rig, step) => {
-    await rig.cli(step.node, "node", "drain", "--wait");
-    await restartAfter("SIGTERM")(rig, step);
-  }),
+  restart: ofProcess("stopping", drainAndRestart),
   upgrade: ofProcess("stopping", (rig, step) => {
     rig.served.binary = rig.binary;
-    return restartAfter("SIGTERM")(rig, step);
+    return drainAndRestart(rig, step);
   }),
   freeze: ofProcess("unreachable", async ({ served }, { node, duration }) => {
     served.child(node).kill("SIGSTOP");
