@@ -39,12 +39,12 @@ func TestUnusableTrunksAndRulesAreRefused(t *testing.T) {
 		for _, number := range []string{"sip:+331", "TEL:+331", "+331@example.org", "<PHONE_NUMBER>"} {
 			inbound(&livekit.SIPInboundTrunkUpdate{Numbers: add(number)})
 			inbound(&livekit.SIPInboundTrunkUpdate{AllowedNumbers: add(number)})
-			outbound(&livekit.SIPOutboundTrunkUpdate{Numbers: add(number)}, codes.OK)
 			rule := direct("1")
 			rule.InboundNumbers = []string{number}
 			wantCode(t, rule, errOf(n.createRule(ctx, &livekit.CreateSIPDispatchRuleRequest{DispatchRule: rule})), codes.InvalidArgument)
 		}
 		outbound(&livekit.SIPOutboundTrunkUpdate{Numbers: &livekit.ListUpdate{Remove: []string{"+331"}}}, codes.InvalidArgument)
+		outbound(&livekit.SIPOutboundTrunkUpdate{Numbers: add("desk@example.org")}, codes.OK)
 		for _, address := range []string{"example.org:sip", "example.org:0", "example.org:65536", "example.org:", ":5060", "example.org:5060:udp"} {
 			outbound(&livekit.SIPOutboundTrunkUpdate{Address: &address}, codes.InvalidArgument)
 		}
