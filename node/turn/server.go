@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"maille/mesh"
+	"maille/node/https/certificate"
 	"maille/node/limits/machinesize"
 	"maille/node/limits/rejection"
 	media "maille/node/rtc/rtpio"
@@ -95,7 +96,7 @@ func New(cfg Config) (*Server, error) {
 	listen(TCP, s.limited(cfg.TCP), nil)
 	var secure *tls.Config
 	if cfg.Certificate != nil {
-		secure = &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: cfg.Certificate}
+		secure = certificate.ServerConfig(cfg.Certificate)
 	}
 	listen(TLS, s.limited(cfg.TLS), secure)
 	listen(TLS, cfg.Shared, nil)
