@@ -16,6 +16,7 @@ import (
 	"maille/node/cluster"
 	"maille/node/feature"
 	"maille/node/https"
+	"maille/node/limits/intake"
 	"maille/node/limits/machinesize"
 	"maille/node/limits/rejection"
 	"maille/node/meet"
@@ -34,6 +35,7 @@ const shutdownTimeout = 5 * time.Second
 type httpPort struct {
 	listeners []net.Listener
 	server    *http.Server
+	guard     *intake.Guard // nil for a port that only this machine reaches
 	wg        sync.WaitGroup
 }
 
@@ -59,6 +61,7 @@ func listenClients(d feature.Deps, serverAPI http.Handler, secure *https.Service
 	}
 	p.listeners[0] = rejection.Paced(rejection.Listen(p.listeners[0], machinesize.Scale(signal.MaxConnections), 0,
 		d.Refused), signal.ConnectionRate, signal.ConnectionBurst)
+	p.guard = intake.New(p.server, d.Refused)
 	if secure != nil {
 		p.listeners = append(p.listeners, secure.HTTP())
 	}
@@ -100,6 +103,7 @@ func listenOptional(d feature.Deps, addr string, handler http.Handler, connectio
 		return nil, err
 	}
 	p.listeners[0] = rejection.Listen(p.listeners[0], connectionLimit, 0, d.Refused)
+	p.guard = intake.New(server, d.Refused)
 	return p, nil
 }
 
@@ -118,6 +122,9 @@ func contain(faults *fault.Monitor, next http.Handler) http.Handler {
 // Close, and the error otherwise.
 func (p *httpPort) serve(result chan<- error) {
 	for _, ln := range p.listeners {
+		if p.guard != nil {
+			ln = p.guard.Listener(ln)
+		}
 		fault.Critical(&p.wg, func() {
 			err := p.server.Serve(ln)
 			if errors.Is(err, http.ErrServerClosed) {

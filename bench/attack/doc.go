@@ -57,6 +57,8 @@
 //     attack.TestSocketsLeftUnread.
 //   - Slow or huge headers, and idle connections. Defence: signal.HeaderTimeout, signal.MaxHeaderBytes,
 //     signal.IdleTimeout. Tests: attack.TestSlowHeaders, attack.TestHugeHeader, attack.TestIdleConnections.
+//   - Many large requests that stall. Defence: intake.sizeLimit, webapi.bufferLimit. Tests: attack.TestStalledRequests,
+//     meet.TestStalledUploadsLeaveMemoryForOthers.
 //   - Forged or huge tokens. Defence: auth.Verifier, auth.MaxTokenLen. Tests: attack.TestTokens, attack.TestHugeTokens.
 //   - Rejoining after removal. Defence: keys.Revocations are replicated and survive restarts. Tests:
 //     attack.TestRemovedStaysOut, keys.TestRevocationIsStoredOnce.

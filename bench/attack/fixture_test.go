@@ -19,6 +19,7 @@ import (
 	"maille/bench/load/client"
 	"maille/bench/sim"
 	"maille/node/auth"
+	"maille/node/config"
 )
 
 func TestMain(m *testing.M) {
@@ -86,8 +87,15 @@ func runAttack(t *testing.T, attack func(s *fixture)) {
 // to the third, or to the last one if there are fewer.
 func runAttackOn(t *testing.T, nodes []string, attack func(s *fixture)) {
 	t.Helper()
+	runAttackWith(t, nodes, func(*config.Config) {}, attack)
+}
+
+// runAttackWith is like runAttackOn, with other settings.
+func runAttackWith(t *testing.T, nodes []string, change func(*config.Config), attack func(s *fixture)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s := &fixture{t: t, ctx: t.Context(), counted: make(map[string]float64), c: integration.Start(t, 1, regionDelay, nodes...)}
+		s := &fixture{t: t, ctx: t.Context(), counted: make(map[string]float64)}
+		s.c = integration.StartWith(t, 1, regionDelay, change, nodes...)
 		s.media = netip.AddrPortFrom(addr(s.c.Nodes[node].Host.IP()), 7882)
 		s.c.Net.Drop(func(from, to netip.AddrPort, b []byte) bool {
 			s.mu.Lock()

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"maille/node/https/certificate"
+	"maille/node/limits/intake"
 	"maille/node/pageserver"
 	"maille/node/signal"
 )
@@ -92,13 +93,13 @@ func servePage(ctx context.Context, f pageServerFlags, log *slog.Logger) error {
 		Handler: pages, MaxHeaderBytes: signal.MaxHeaderBytes, ReadHeaderTimeout: signal.HeaderTimeout,
 		IdleTimeout: signal.IdleTimeout, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}
-	serve := server.Serve
+	guard, serve := intake.New(server, nil), server.Serve
 	if f.cert != "" || f.key != "" {
 		files, err := certificate.Load(f.cert, f.key, log)
 		if err != nil {
 			return fmt.Errorf("--cert and --key: %w", err)
 		}
-		server.TLSConfig = &tls.Config{GetCertificate: files.Get}
+		server.TLSConfig = certificate.ServerConfig(files.Get)
 		serve = func(ln net.Listener) error { return server.ServeTLS(ln, "", "") }
 	}
 	ln, err := net.Listen("tcp", f.listen)
@@ -107,7 +108,7 @@ func servePage(ctx context.Context, f pageServerFlags, log *slog.Logger) error {
 	}
 	log.Info("serving the meeting page", "address", ln.Addr().String(), "https", server.TLSConfig != nil)
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
-	if err := serve(ln); !errors.Is(err, http.ErrServerClosed) {
+	if err := serve(guard.Listener(ln)); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
 	return nil

@@ -16,6 +16,8 @@ import (
 	"maille/node/auth"
 	"maille/node/clientaddr"
 	"maille/node/config"
+	"maille/node/limits/intake"
+	"maille/node/limits/sharing"
 	"maille/proto/livekit"
 	"maille/relay/fault"
 )
@@ -148,7 +150,7 @@ type exchange struct {
 	r           *http.Request
 	method      Method
 	contentType string
-	shares      []share
+	shares      []sharing.Share
 	report      Call
 	started     bool // the method was called
 }
@@ -165,6 +167,7 @@ func (x *exchange) serve() error {
 		return err
 	}
 	defer releaseRequest()
+	intake.Identified(x.r)
 
 	requested := requestedTimeout(x.r.Header)
 	ctx := context.WithValue(WithKey(x.r.Context(), claims.Key), timeoutOfCaller{}, requested)

@@ -215,8 +215,8 @@ func TestPanicFailsOneCall(t *testing.T) {
 		if n := h.cfg.Faults.Counts()["api_call"]; w.Code != 500 || !strings.Contains(w.Body.String(), `"internal"`) || n != uint64(i+1) {
 			t.Errorf("%s: %d %s, %d panics", method, w.Code, w.Body, n)
 		}
-		if w := post(h, admin, "RoomService/ListRooms", `{}`); w.Code != 200 || len(h.calls.accounts)+len(h.requests.accounts) > 0 {
-			t.Errorf("after %s: %d, slots %v", method, w.Code, h.calls.accounts)
+		if w := post(h, admin, "RoomService/ListRooms", `{}`); w.Code != 200 || !h.calls.Idle() || !h.requests.Idle() {
+			t.Errorf("after %s: %d, or a slot is still held", method, w.Code)
 		}
 	}
 }

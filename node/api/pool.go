@@ -2,12 +2,10 @@ package api
 
 import (
 	"context"
-	"sync"
-
-	"golang.org/x/sync/semaphore"
 
 	"maille/node/auth"
 	"maille/node/config"
+	"maille/node/limits/sharing"
 )
 
 // The fractions of each pool that one group of callers can hold. A host is a caller whose token has roomJoin: that
@@ -20,100 +18,52 @@ const (
 	applicationShare     = 3.0 / 4
 )
 
-// share identifies a group of callers.
-type share struct {
-	name             string // shown to a caller who is refused
-	fraction         float64
-	scope, key, room string
-}
+// callerGroup identifies a group of callers.
+type callerGroup struct{ scope, key, room string }
 
-// sharesOf returns the shares that a token's calls count against, narrowest first. A call waits for them in that order,
-// so a flood queues in its own share and not ahead of other callers.
-func sharesOf(c *auth.Claims, scopes config.Scopes) []share {
-	scope, key, room := "", c.Key, c.Video.Room
-	if s := scopes.OfKey(key); s != nil {
-		scope, key = s.Name, ""
+// sharesOf returns the shares that a token's calls count against, narrowest first.
+func sharesOf(c *auth.Claims, scopes config.Scopes) []sharing.Share {
+	application := callerGroup{key: c.Key}
+	if s := scopes.OfKey(c.Key); s != nil {
+		application = callerGroup{scope: s.Name}
 	}
-	var out []share
+	room := callerGroup{application.scope, application.key, c.Video.Room}
+	var out []sharing.Share
 	switch {
 	case c.Video.RoomJoin:
-		out = []share{
-			{"this room's participants", hostRoomShare, scope, key, room},
-			{"this application's participants", applicationHostShare, scope, key, ""},
-			{name: "participants", fraction: hostShare},
+		out = []sharing.Share{
+			{Name: "this room's participants", Fraction: hostRoomShare, Group: room},
+			{Name: "this application's participants", Fraction: applicationHostShare, Group: application},
+			{Name: "participants", Fraction: hostShare},
 		}
-	case room != "":
-		out = []share{{"this room", backendRoomShare, scope, key, room}}
+	case room.room != "":
+		out = []sharing.Share{{Name: "this room", Fraction: backendRoomShare, Group: room}}
 	}
-	return append(out, share{"this application", applicationShare, scope, key, ""}, share{name: "all applications", fraction: 1})
+	return append(out,
+		sharing.Share{Name: "this application", Fraction: applicationShare, Group: application},
+		sharing.Share{Name: "all applications", Fraction: 1})
 }
 
-// pool divides a limited resource between callers.
+// pool is a sharing.Pool that refuses with the API's errors.
 type pool struct {
-	size int64
+	sharing.Pool
 	unit string // what the pool counts, for error messages
-
-	mu       sync.Mutex // guards accounts and their users
-	accounts map[share]*account
 }
 
-// account exists while a call holds or waits for part of a share.
-type account struct {
-	*semaphore.Weighted
-	users int
+func newPool(size int64, unit string) *pool { return &pool{sharing.Pool{Size: size}, unit} }
+
+func (p *pool) take(ctx context.Context, shares []sharing.Share, n int64) (release func(), err error) {
+	return p.explain(p.Take(ctx, shares, n))
 }
 
-func newPool(size int64, unit string) *pool {
-	return &pool{size: size, unit: unit, accounts: make(map[share]*account)}
+func (p *pool) tryTake(shares []sharing.Share, n int64) (release func(), err error) {
+	return p.explain(p.TryTake(shares, n))
 }
 
-// take takes n units from each share, and waits for them until ctx is done. release can be called more than once.
-func (p *pool) take(ctx context.Context, shares []share, n int64) (release func(), err error) {
-	var held []*account
-	release = func() {
-		for i, a := range held {
-			a.Release(n)
-			p.leave(shares[i])
-		}
-		held = nil
-	}
-	for _, s := range shares {
-		a := p.enter(s)
-		if !a.TryAcquire(n) && a.Acquire(ctx, n) != nil {
-			p.leave(s)
-			release()
-			return nil, refuse(exhausted, "this node has reached its limit of %d %s for %s; retry later", p.limit(s), p.unit, s.name)
-		}
-		held = append(held, a)
+func (p *pool) explain(release func(), full *sharing.Share) (func(), error) {
+	if full != nil {
+		return nil, refuse(exhausted, "this node has reached its limit of %d %s for %s; retry later",
+			p.Limit(*full), p.unit, full.Name)
 	}
 	return release, nil
-}
-
-// tryTake is like take, but does not wait.
-func (p *pool) tryTake(shares []share, n int64) (release func(), err error) {
-	ctx, cancel := context.WithCancel(context.Background())
-	cancel()
-	return p.take(ctx, shares, n)
-}
-
-func (p *pool) limit(s share) int64 { return int64(float64(p.size) * s.fraction) }
-
-func (p *pool) enter(s share) *account {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	a := p.accounts[s]
-	if a == nil {
-		a = &account{Weighted: semaphore.NewWeighted(p.limit(s))}
-		p.accounts[s] = a
-	}
-	a.users++
-	return a
-}
-
-func (p *pool) leave(s share) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.accounts[s].users--; p.accounts[s].users == 0 {
-		delete(p.accounts, s)
-	}
 }

@@ -85,11 +85,9 @@ func inServer(t *testing.T, test func(*server)) {
 		test(s)
 		time.Sleep(time.Minute)
 		for _, p := range []*pool{h.requests, h.buffers, h.calls, h.longCalls} {
-			p.mu.Lock()
-			if len(p.accounts) > 0 {
-				t.Errorf("%s are still held: %v", p.unit, p.accounts)
+			if !p.Idle() {
+				t.Errorf("%s are still held", p.unit)
 			}
-			p.mu.Unlock()
 		}
 	})
 }
@@ -259,8 +257,8 @@ func TestReadTimeoutEndsWithTheBody(t *testing.T) {
 func TestEveryShareFitsTheLargestRequest(t *testing.T) {
 	for _, g := range []*auth.Grants{{RoomJoin: true}, {Room: "a"}} {
 		for _, s := range sharesOf(&auth.Claims{Video: g}, nil) {
-			if limit := newPool(bufferLimit, "").limit(s); limit < MaxBody {
-				t.Errorf("%s: %d bytes", s.name, limit)
+			if limit := newPool(bufferLimit, "").Limit(s); limit < MaxBody {
+				t.Errorf("%s: %d bytes", s.Name, limit)
 			}
 		}
 	}

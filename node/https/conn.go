@@ -1,14 +1,13 @@
 package https
 
 import (
-	"container/list"
 	"crypto/tls"
 	"net"
 	"net/http"
-	"net/netip"
 	"sync"
 	"time"
 
+	"maille/node/limits/eviction"
 	"maille/relay/fault"
 )
 
@@ -19,17 +18,14 @@ const closeTimeout = 100 * time.Millisecond
 // socket is an accepted TCP connection.
 type socket struct {
 	net.Conn
-	anonymous *anonymous
-	prefix    netip.Prefix
-	order     uint64
-	entry     *list.Element // in its source; nil once authenticated or closed
+	anonymous *eviction.Pool // has the socket until it is authenticated or closed
 	once      sync.Once
 	closed    chan struct{}
 }
 
 func (s *socket) Close() error {
 	s.once.Do(func() { close(s.closed) })
-	s.anonymous.remove(s)
+	s.anonymous.Remove(s)
 	return s.Conn.Close()
 }
 
@@ -57,7 +53,7 @@ func (c *conn) Close() error {
 }
 
 // Authenticated exempts the connection from eviction.
-func (c *conn) Authenticated() { c.socket.anonymous.remove(c.socket) }
+func (c *conn) Authenticated() { c.socket.anonymous.Remove(c.socket) }
 
 // ConnState must be the ConnState hook of the http.Server that serves Service.HTTP. The node's handlers upgrade a request
 // to a WebSocket only after they have verified its token.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"net"
-	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -13,6 +12,8 @@ import (
 	"github.com/mholt/acmez/v3"
 
 	"maille/node/feature"
+	"maille/node/https/certificate"
+	"maille/node/limits/eviction"
 	"maille/node/limits/machinesize"
 	"maille/node/limits/rejection"
 	"maille/node/signal"
@@ -28,6 +29,9 @@ const (
 	// maxSTUNByte is the highest first byte of a STUN message (RFC 7983 section 7), with which every TURN connection
 	// starts. An HTTP request starts with a letter.
 	maxSTUNByte = 3
+	// maxAnonymous limits the connections that have not presented a credential by opening a WebSocket or a TURN
+	// allocation. Together with the limits on those, it stays below the port's limit on all connections.
+	maxAnonymous = 4096
 )
 
 // protocols are the ALPN values that the port accepts, in order of preference. stun.turn is from RFC 7443.
@@ -39,7 +43,7 @@ type port struct {
 	tcp        net.Listener
 	tls        *tls.Config
 	handshakes rejection.Handshakes
-	anonymous  anonymous
+	anonymous  eviction.Pool
 	http, turn *listener
 	wg         sync.WaitGroup
 }
@@ -52,7 +56,7 @@ func openPort(d feature.Deps, certificate func(*tls.ClientHelloInfo) (*tls.Certi
 	p := &port{
 		deps: d, tcp: rejection.Listen(ln, machinesize.Scale(signal.MaxConnections), 0, d.Refused),
 		tls: tlsConfig(certificate), handshakes: rejection.NewHandshakes(),
-		anonymous: anonymous{byPrefix: make(map[netip.Prefix]*source)}, http: newListener(ln.Addr()), turn: newListener(ln.Addr()),
+		anonymous: eviction.Pool{Limit: maxAnonymous}, http: newListener(ln.Addr()), turn: newListener(ln.Addr()),
 	}
 	fault.Critical(&p.wg, p.accept)
 	return p, nil
@@ -60,24 +64,23 @@ func openPort(d feature.Deps, certificate func(*tls.ClientHelloInfo) (*tls.Certi
 
 // tlsConfig negotiates ALPN only with clients that offer one of protocols. crypto/tls would reject the others, and TURN
 // clients do not agree on what to offer.
-func tlsConfig(certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)) *tls.Config {
-	negotiating := &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: certificate, NextProtos: protocols}
-	return &tls.Config{
-		MinVersion: tls.VersionTLS12, GetCertificate: certificate,
-		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-			if slices.ContainsFunc(hello.SupportedProtos, func(p string) bool { return slices.Contains(protocols, p) }) {
-				return negotiating, nil
-			}
-			return nil, nil
-		},
+func tlsConfig(get func(*tls.ClientHelloInfo) (*tls.Certificate, error)) *tls.Config {
+	plain, negotiating := certificate.ServerConfig(get), certificate.ServerConfig(get)
+	negotiating.NextProtos = protocols
+	plain.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		if slices.ContainsFunc(hello.SupportedProtos, func(p string) bool { return slices.Contains(protocols, p) }) {
+			return negotiating, nil
+		}
+		return nil, nil
 	}
+	return plain
 }
 
 func (p *port) accept() {
 	for {
 		c, err := p.tcp.Accept()
 		if errors.Is(err, net.ErrClosed) {
-			for s := p.anonymous.next(); s != nil; s = p.anonymous.next() {
+			for s := p.anonymous.Next(); s != nil; s = p.anonymous.Next() {
 				_ = s.Close()
 			}
 			return
@@ -87,8 +90,8 @@ func (p *port) accept() {
 			time.Sleep(acceptRetryDelay)
 			continue
 		}
-		s := &socket{Conn: c, anonymous: &p.anonymous, prefix: prefixOf(c.RemoteAddr()), closed: make(chan struct{})}
-		if evicted := p.anonymous.add(s); evicted != nil {
+		s := &socket{Conn: c, anonymous: &p.anonymous, closed: make(chan struct{})}
+		for _, evicted := range p.anonymous.Add(s, 1) {
 			p.deps.Refused.Add(rejection.Connection)
 			_ = evicted.Close()
 		}

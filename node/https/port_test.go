@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -170,6 +169,21 @@ func TestOnlyHTTPIsPaced(t *testing.T) {
 	})
 }
 
+func TestOnlyAEADCiphersAreAccepted(t *testing.T) {
+	withFixture(t, nil, func(f *fixture) {
+		for suite, want := range map[uint16]bool{
+			tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256: true, tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA: false,
+		} {
+			c := tls.Client(f.dial(f.client), &tls.Config{
+				InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12, CipherSuites: []uint16{suite},
+			})
+			if err := c.Handshake(); (err == nil) != want {
+				t.Errorf("%s: %v", tls.CipherSuiteName(suite), err)
+			}
+		}
+	})
+}
+
 // Idle connections displace each other, but neither authenticated connections from their address nor other clients.
 func TestIdleConnectionsLockNobodyOut(t *testing.T) {
 	withFixture(t, nil, func(f *fixture) {
@@ -189,15 +203,6 @@ func TestIdleConnectionsLockNobodyOut(t *testing.T) {
 		_, _ = io.WriteString(neighbour, "still here")
 		f.receive(session, "still here")
 	})
-}
-
-func TestIPv6NetworkIsOneSource(t *testing.T) {
-	of := func(addr string) netip.Prefix {
-		return prefixOf(net.TCPAddrFromAddrPort(netip.MustParseAddrPort(addr)))
-	}
-	if of("[2001:db8::1]:1") != of("[2001:db8::2]:1") || of("[::ffff:192.0.2.1]:1") == of("[::ffff:192.0.2.2]:1") {
-		t.Error("wrong grouping")
-	}
 }
 
 func TestHandshakesAreLimited(t *testing.T) {

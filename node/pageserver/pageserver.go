@@ -14,6 +14,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 
+	"maille/node/limits/intake"
 	"maille/node/meet"
 	"maille/node/meet/brand"
 	"maille/node/meet/signin"
@@ -66,7 +67,10 @@ func New(o Options) *Server {
 		},
 	}
 	for _, route := range forwardedRoutes {
-		s.HandleFunc(route, func(w http.ResponseWriter, r *http.Request) { proxy.ServeHTTP(finalOnly{w}, r) })
+		s.HandleFunc(route, func(w http.ResponseWriter, r *http.Request) {
+			intake.Identified(r) // the proxy keeps no body
+			proxy.ServeHTTP(finalOnly{w}, r)
+		})
 	}
 	return s
 }

@@ -30,8 +30,8 @@ const (
 	MaxAttributes = 64 << 10
 
 	// MaxHeaderBytes is the http.Server limit on request headers, which are read before the token is checked. The
-	// largest headers carry a token with a lot of metadata (auth.MaxTokenLen). HeaderTimeout limits how long an
-	// unauthenticated client can tie up this memory.
+	// largest headers carry a token with a lot of metadata (auth.MaxTokenLen). Package intake limits what all
+	// unauthenticated clients can tie up together.
 	MaxHeaderBytes = 1 << 20
 
 	// HeaderTimeout is the http.Server timeout for reading request headers.
