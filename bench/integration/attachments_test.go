@@ -443,6 +443,24 @@ func TestAttachmentsAreSafeFromAnotherParticipant(t *testing.T) {
 	})
 }
 
+func TestRequestsForMissingBytesDelayNoOtherMeeting(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := StartWith(t, 11912, time.Millisecond, allowAttachments, "paris")
+		host := c.visit("paris", "Host", c.createMeeting("paris", "link").HostLink).enters("host")
+		eve := c.visit("paris", "Eve", c.createMeeting("paris", "link").HostLink).enters("host")
+		small, own := host.attach(1000), eve.attach(1)
+		started := time.Now()
+		for range 50 {
+			eve.transfer("GET", own.route+"?offset=0&length=1048576", nil)
+			eve.transfer("GET", "attachments/"+strings.Repeat("A", 26)+"?offset=0&length=1048576", nil)
+		}
+		host.downloads("", small)
+		if took := time.Since(started); took > 2*time.Second {
+			t.Errorf("the node's download rate was charged for %v", took)
+		}
+	})
+}
+
 func TestAttachmentsInAnEncryptedMeeting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := StartWith(t, 11909, 10*time.Millisecond, allowAttachments, "paris", "lyon")

@@ -56,6 +56,9 @@ func (g *guest) ask(ctx context.Context, link, name string) error {
 		return err
 	}
 	defer resp.Body.Close()
+	if resp.StatusCode == http.StatusTooManyRequests { // the page asks again too
+		return nil
+	}
 	if err = json.NewDecoder(io.LimitReader(resp.Body, admissionLimit)).Decode(g); resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("the meeting service answered %d: %s", resp.StatusCode, g.Message)
 	}

@@ -194,7 +194,7 @@ func (s *Service) createForUser(c *webapi.Call, scope *config.Scope) (any, error
 		return nil, errCannotOwn
 	}
 	m := &meetpb.Meeting{Owner: c.Target, Scope: scope.Name}
-	if err := cmp.Or(withPresets(c, m), s.api.Limits.Write(m)); err != nil {
+	if err := cmp.Or(withPresets(c, m), s.api.Limits.WriteTo(c, m)); err != nil {
 		return nil, err
 	}
 	change(m)

@@ -48,7 +48,7 @@ func (s *Service) changeHosts(
 	c *webapi.Call, check func(user string) error, change func(m *meetpb.Meeting, user string),
 ) (any, error) {
 	var q struct{ Email, ID string }
-	if err := cmp.Or(c.Decode(&q), s.api.Limits.Write(c.Meeting)); err != nil {
+	if err := cmp.Or(c.Decode(&q), s.api.Limits.Write(c)); err != nil {
 		return nil, err
 	}
 	if !directory.HasAccount(c.Meeting) {

@@ -89,7 +89,7 @@ func (s *Service) createOwn(c *webapi.Call) (any, error) {
 		return nil, webapi.ErrForbidden
 	}
 	var q creation
-	if err := cmp.Or(c.Decode(&q), s.api.Limits.Write(&meetpb.Meeting{Owner: owner})); err != nil {
+	if err := cmp.Or(c.Decode(&q), s.api.Limits.WriteTo(c, &meetpb.Meeting{Owner: owner})); err != nil {
 		return nil, err
 	}
 	m := &meetpb.Meeting{Owner: owner}
@@ -123,7 +123,7 @@ func (s *Service) update(c *webapi.Call, more func(*meetpb.Meeting)) (_ *meetpb.
 		Title, Access *string
 		Encrypted     *bool
 	}
-	if err := cmp.Or(c.Decode(&q), s.api.Limits.Write(c.Meeting)); err != nil {
+	if err := cmp.Or(c.Decode(&q), s.api.Limits.Write(c)); err != nil {
 		return nil, err
 	}
 	encrypted := directory.Encrypted(c.Meeting.Id)
@@ -171,7 +171,7 @@ func (s *Service) update(c *webapi.Call, more func(*meetpb.Meeting)) (_ *meetpb.
 }
 
 func (s *Service) revokeOwn(c *webapi.Call) (any, error) {
-	if err := s.api.Limits.Write(c.Meeting); err != nil {
+	if err := s.api.Limits.Write(c); err != nil {
 		return nil, err
 	}
 	m, err := s.revoke(c.Ctx, c.Meeting)

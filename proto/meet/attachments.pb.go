@@ -39,7 +39,9 @@ type Attachment struct {
 	// How many bytes the node has, from the start of the file.
 	Stored int64 `protobuf:"varint,9,opt,name=stored,proto3" json:"stored,omitempty"`
 	// The bytes are deleted. The record tells the nodes that were unreachable.
-	Deleted       bool `protobuf:"varint,10,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	Deleted bool `protobuf:"varint,10,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	// A pseudonym of a guest's address, because a guest can have any number of their own. Empty for a user.
+	Source        string `protobuf:"bytes,11,opt,name=source,proto3" json:"source,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -142,6 +144,13 @@ func (x *Attachment) GetDeleted() bool {
 		return x.Deleted
 	}
 	return false
+}
+
+func (x *Attachment) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
 }
 
 type AttachmentList struct {
@@ -277,7 +286,7 @@ var File_meet_attachments_proto protoreflect.FileDescriptor
 
 const file_meet_attachments_proto_rawDesc = "" +
 	"\n" +
-	"\x16meet/attachments.proto\x12\vmaille.meet\"\xfd\x01\n" +
+	"\x16meet/attachments.proto\x12\vmaille.meet\"\x95\x02\n" +
 	"\n" +
 	"Attachment\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
@@ -291,7 +300,8 @@ const file_meet_attachments_proto_rawDesc = "" +
 	"\x05rooms\x18\b \x03(\tR\x05rooms\x12\x16\n" +
 	"\x06stored\x18\t \x01(\x03R\x06stored\x12\x18\n" +
 	"\adeleted\x18\n" +
-	" \x01(\bR\adeleted\"K\n" +
+	" \x01(\bR\adeleted\x12\x16\n" +
+	"\x06source\x18\v \x01(\tR\x06source\"K\n" +
 	"\x0eAttachmentList\x129\n" +
 	"\vattachments\x18\x01 \x03(\v2\x17.maille.meet.AttachmentR\vattachments\"\x97\x01\n" +
 	"\x0fAttachmentChunk\x12\x18\n" +

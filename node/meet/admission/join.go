@@ -115,6 +115,9 @@ func introduce(c *webapi.Call, now time.Time) (err error) {
 
 // enter issues a token to a caller who may be in the meeting.
 func (s *Service) enter(c *webapi.Call) (any, error) {
+	if err := s.api.Limits.Action(c); err != nil { // each token can start a session
+		return nil, err
+	}
 	if err := s.prepareRoom(c); err != nil {
 		return nil, err
 	}
@@ -160,9 +163,6 @@ func (s *Service) prepareRoom(c *webapi.Call) error {
 	}
 	if s.opts.Rooms.AutoCreates(c.Here) {
 		return nil
-	}
-	if err := s.api.Limits.Action(c); err != nil {
-		return err
 	}
 	return s.opts.Rooms.Ensure(c.Ctx, c.Here, c.Controls.OpenGroups(s.api.Now()).GetRegions())
 }

@@ -32,9 +32,6 @@ func (s *Service) download(c *webapi.Call) (any, error) {
 	if length == 0 || length > webapi.ChunkLimit {
 		return nil, webapi.Invalid("length must be between 1 and %d", webapi.ChunkLimit)
 	}
-	if err := pace(c.Ctx, &s.downloads, int(length)); err != nil { // before the chunk takes memory
-		return nil, err
-	}
 	data, err := s.read(c, offset, length)
 	if err != nil {
 		return nil, err
@@ -47,19 +44,38 @@ func (s *Service) download(c *webapi.Call) (any, error) {
 	return webapi.Written, nil
 }
 
+// read waits for the node's rate before the chunk takes memory. Other meetings share that rate, so only bytes that exist
+// and are delivered count against it.
 func (s *Service) read(c *webapi.Call, offset, length int64) (data []byte, err error) {
-	if a := s.disk.get(c.Meeting.Id, c.R.PathValue("item")); a != nil && a.Round == c.Meeting.Round {
+	paid := 0
+	pay := func(a *meetpb.Attachment) (err error) {
+		if offset >= a.Size {
+			return webapi.Invalid("the offset is beyond the file's %d bytes", a.Size)
+		}
+		if n := int(min(length, a.Size-offset)); paid == 0 {
+			if err = pace(c.Ctx, &s.downloads, n); err == nil {
+				paid = n
+			}
+		}
+		return err
+	}
+	if a := s.disk.get(c.Meeting.Id, c.R.PathValue("item")); a != nil && a.Round == c.Meeting.Round && !a.Deleted {
+		if err := pay(a); err != nil {
+			return nil, err
+		}
 		if data, err := s.disk.read(a.Meeting, a.Id, offset, length); err == nil {
 			return data, nil
 		}
 	}
 	err = s.withHolders(c, offset+length, func(a *meetpb.Attachment, holders []holder) (err error) {
-		if offset >= a.Size {
-			return webapi.Invalid("the offset is beyond the file's %d bytes", a.Size)
+		if err = pay(a); err == nil {
+			data, err = s.fetchAndKeep(c.Ctx, a, holders, offset, min(offset+length, a.Size))
 		}
-		data, err = s.fetchAndKeep(c.Ctx, a, holders, offset, min(offset+length, a.Size))
 		return err
 	})
+	if err != nil {
+		s.downloads.Cancel(paid)
+	}
 	return data, err
 }
 

@@ -10,6 +10,9 @@ const (
 	// An uploader can send two of the largest files, or a screenshot every minute of a long meeting.
 	uploaderSizeLimit = 250_000_000
 	uploaderFileLimit = 100
+	// The guests at one address may be one person, so they leave half of the meeting's quota to the others.
+	sourceSizeLimit = meetingSizeLimit / 2
+	sourceFileLimit = meetingFileLimit / 2
 	// meetingFileLimit keeps the answer to a survey below 100 kB.
 	meetingSizeLimit = 1_000_000_000
 	meetingFileLimit = 500
@@ -24,18 +27,21 @@ const (
 
 // fitsMeeting reports whether a meeting that has the other attachments may add one. limit is its size limit.
 func fitsMeeting(a *meetpb.Attachment, others []*meetpb.Attachment, limit int64) bool {
-	total, own, ownFiles := a.Size, a.Size, 1
-	for _, other := range others {
-		size := other.Size
-		if other.Deleted {
-			size = 0
+	fits := func(sizeLimit int64, fileLimit int, counts func(*meetpb.Attachment) bool) bool {
+		size, files := a.Size, 1
+		for _, other := range others {
+			if counts(other) {
+				files++
+				if !other.Deleted {
+					size += other.Size
+				}
+			}
 		}
-		total += size
-		if other.Uploader == a.Uploader {
-			own, ownFiles = own+size, ownFiles+1
-		}
+		return size <= sizeLimit && files <= fileLimit
 	}
-	return total <= limit && len(others) < meetingFileLimit && own <= uploaderSizeLimit && ownFiles <= uploaderFileLimit
+	return fits(uploaderSizeLimit, uploaderFileLimit, func(b *meetpb.Attachment) bool { return b.Uploader == a.Uploader }) &&
+		fits(sourceSizeLimit, sourceFileLimit, func(b *meetpb.Attachment) bool { return a.Source != "" && b.Source == a.Source }) &&
+		fits(limit, meetingFileLimit, func(*meetpb.Attachment) bool { return true })
 }
 
 // usage describes one node.

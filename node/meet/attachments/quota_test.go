@@ -1,6 +1,7 @@
 package attachments
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -38,6 +39,22 @@ func TestQuotas(t *testing.T) {
 	} {
 		if got := fitsNode(&meetpb.Attachment{Uploader: "ann", Size: 50 * mb}, tt.others, tt.node); got != tt.want {
 			t.Errorf("%s: fits is %v", name, got)
+		}
+	}
+}
+
+func TestGuestsAtOneAddressLeaveHalfOfTheQuota(t *testing.T) {
+	for size, want := range map[int64]int{1: 250, 100_000_000: 5} {
+		var stored []*meetpb.Attachment
+		for {
+			a := &meetpb.Attachment{Uploader: fmt.Sprint(len(stored)), Source: "office", Size: size}
+			if !fitsMeeting(a, stored, meetingSizeLimit) {
+				break
+			}
+			stored = append(stored, a)
+		}
+		if len(stored) != want || !fitsMeeting(&meetpb.Attachment{Uploader: "host", Size: size}, stored, meetingSizeLimit) {
+			t.Errorf("they store %d files of %d bytes, want %d and space for the host", len(stored), size, want)
 		}
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"maille/mesh/filesystem"
 	"maille/node/cluster"
 	"maille/node/config"
+	"maille/node/limits/sharing"
 	"maille/node/meet/webapi"
 	"maille/relay/fault"
 	"maille/relay/leaky"
@@ -31,6 +32,11 @@ const (
 	dirName = "attachments"
 	// requestTimeout is below the 15 s for which the page waits.
 	requestTimeout = 12 * time.Second
+	// Transfers queue for the node's rates, so without these limits on requests in progress, one participant could fill
+	// those queues for all meetings. concurrencyLimit is an upload and a download in each of two tabs.
+	concurrencyLimit = 4
+	// sharedConcurrencyLimit is for the guests of a meeting at one address, whose downloads then delay others by 2.7 s.
+	sharedConcurrencyLimit = 64
 )
 
 var (
@@ -59,7 +65,7 @@ type Service struct {
 	disk         *disk
 	peers        *peers
 	surveys      surveys
-	turns        turns
+	running      sharing.Pool  // requests in progress
 	downloads    leaky.Limiter // in bytes
 	metrics      *Metrics
 	diskWarnings leaky.Limiter
@@ -70,6 +76,7 @@ type Service struct {
 func New(rt *webapi.Router, o Options) *Service {
 	s := &Service{api: rt, opts: o, disk: newDisk(filepath.Join(o.Config.DataDir, dirName), filesystem.Free)}
 	s.downloads.Rate, s.downloads.Burst = downloadRateOf(o.Config.BandwidthMbit), webapi.ChunkLimit
+	s.running.Size = sharedConcurrencyLimit
 	s.diskWarnings = leaky.Every(time.Minute)
 	s.metrics = NewMetrics(s.disk.usedBytes.Load)
 	s.peers = &peers{cluster: o.Cluster, region: o.Config.Region, metrics: s.metrics}
@@ -84,9 +91,9 @@ func (s *Service) Metrics() *Metrics { return s.metrics }
 // Serve registers the routes.
 func (s *Service) Serve() {
 	s.api.Meeting("POST /attachments", s.route(s.create))
-	s.api.Meeting("POST "+webapi.ChunkPath, s.route(s.upload))
-	s.api.Meeting("GET "+webapi.ChunkPath, s.route(s.download))
-	s.api.Meeting("DELETE "+webapi.ChunkPath, s.route(s.remove))
+	s.api.Meeting("POST /attachments/{item}", s.route(s.upload))
+	s.api.Meeting("GET /attachments/{item}", s.route(s.download))
+	s.api.Meeting("DELETE /attachments/{item}", s.route(s.remove))
 }
 
 // Erase deletes all of this node's copies.
@@ -107,11 +114,11 @@ func (s *Service) route(h webapi.Handler) webapi.Handler {
 		if s.fileLimit() == 0 {
 			return nil, errOff
 		}
-		participant := c.Meeting.Id + "/" + c.Pass.Attendee.Person()
-		if !s.turns.take(participant) {
+		release, full := s.running.TryTake(sharesOf(c), 1)
+		if full != nil {
 			return nil, webapi.ErrRateLimited
 		}
-		defer s.turns.release(participant)
+		defer release()
 		var cancel context.CancelFunc
 		c.Ctx, cancel = context.WithTimeout(c.Ctx, requestTimeout)
 		defer cancel()
@@ -119,6 +126,15 @@ func (s *Service) route(h webapi.Handler) webapi.Handler {
 		s.metrics.countRefusal(err)
 		return result, err
 	}
+}
+
+func sharesOf(c *webapi.Call) []sharing.Share {
+	own, shared := c.Budgets()
+	shares := []sharing.Share{{Name: "participant", Fraction: 1.0 * concurrencyLimit / sharedConcurrencyLimit, Group: own}}
+	if shared != "" {
+		shares = append(shares, sharing.Share{Name: "address", Fraction: 1, Group: shared})
+	}
+	return shares
 }
 
 // number reads a parameter that counts bytes.

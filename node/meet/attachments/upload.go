@@ -9,6 +9,7 @@ import (
 
 	"maille/mesh/view"
 	"maille/node/meet/credentials"
+	"maille/node/meet/directory"
 	"maille/node/meet/webapi"
 	"maille/placement/state"
 	meetpb "maille/proto/meet"
@@ -27,6 +28,9 @@ func (s *Service) create(c *webapi.Call) (any, error) {
 	a := &meetpb.Attachment{
 		Id: rand.Text(), Meeting: c.Meeting.Id, Round: c.Meeting.Round, Uploader: c.Pass.Attendee.Person(),
 		Size: q.Size, CreatedMs: s.api.Now().UnixMilli(), Regions: regions, Rooms: s.openRooms(c.Meeting.Id),
+	}
+	if c.Pass.User == "" && !c.Role().Moderates() {
+		a.Source = directory.Derive(c.Meeting, "source", c.Source())
 	}
 	switch {
 	case !c.Controls.MayChat(c.Standing):

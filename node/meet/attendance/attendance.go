@@ -130,9 +130,6 @@ func formerNames(old *meetpb.Visit, name string) []string {
 }
 
 func (s *Service) list(c *webapi.Call) (any, error) {
-	if err := s.api.Limits.Action(c); err != nil {
-		return nil, err
-	}
 	visits := []*meetpb.Visit{}
 	for _, row := range s.completed(c.Ctx, c.Meeting.Id, s.visits.Find(c.Meeting.Id)) {
 		row.Value.User = ""

@@ -39,9 +39,6 @@ func (s *Service) messages(room string, m *meetpb.Meeting) (out []copied) {
 
 // list returns the messages that the caller may read, oldest first, and those of them that a host has deleted.
 func (s *Service) list(c *webapi.Call) (any, error) {
-	if err := s.api.Limits.Action(c); err != nil {
-		return nil, err
-	}
 	m := s.meetingOf(c.Here)
 	stays, err := s.staysOf(c, m)
 	if err != nil {

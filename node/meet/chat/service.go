@@ -95,12 +95,7 @@ func New(rt *webapi.Router, rooms webapi.Rooms, o Options) *Service {
 	recordsMethod.Serve(o.Cluster, confirmRecording)
 	rt.Preflight(roomPath)
 	rt.Handle("GET "+roomPath, rt.IdentifyParticipant, s.list)
-	rt.Handle("POST "+roomPath, rt.IdentifyParticipant, func(c *webapi.Call) (any, error) {
-		if err := rt.Limits.Action(c); err != nil {
-			return nil, err
-		}
-		return s.upload(c)
-	})
+	rt.Handle("POST "+roomPath, rt.IdentifyParticipant, s.upload)
 	return s
 }
 

@@ -133,7 +133,7 @@ func (s *Service) nameInterpreter(c *webapi.Call) (any, error) {
 
 // end starts a new round, in which no earlier token, admission or co-host counts.
 func (s *Service) end(c *webapi.Call) (any, error) {
-	if err := s.api.Limits.Write(c.Meeting); err != nil {
+	if err := s.api.Limits.Write(c); err != nil {
 		return nil, err
 	}
 	_, err := s.api.Directory.Update(c.Ctx, c.Meeting, func(m *meetpb.Meeting) {

@@ -35,7 +35,7 @@ func (s *Service) mayStore(c *webapi.Call) error {
 	if s.api.Restricted(c.Room) {
 		return webapi.ErrRestricted
 	}
-	if err := s.api.Limits.Write(c.Meeting); err != nil {
+	if err := s.api.Limits.Write(c); err != nil {
 		return err
 	}
 	return s.api.RequireUpgrade(c.Ctx, webapi.Councils)
@@ -47,8 +47,8 @@ func (s *Service) saveMembers(c *webapi.Call) (any, error) {
 	if err := c.Decode(&q); err != nil || q.List == nil {
 		return nil, cmp.Or(err, webapi.Invalid("list must be the text of the list, or empty to delete it"))
 	}
-	list := webapi.ReadNames(*q.List)
-	if len(list.Entries)+len(list.Problems) > memberLimit {
+	list, fits := webapi.ReadNames(*q.List, memberLimit)
+	if !fits {
 		return nil, errTooMany
 	}
 	out := map[string]any{

@@ -53,9 +53,6 @@ func Describe(p procedure.Participant) ParticipantView {
 // show returns the roll and the quorum that a vote would have now. The parameter "not_taking_part" has the IDs of
 // members, separated by commas.
 func (s *Service) show(c *webapi.Call) (any, error) {
-	if err := s.api.Limits.Action(c); err != nil {
-		return nil, err
-	}
 	notTakingPart, err := parseIDs(c.R.URL.Query().Get("not_taking_part"))
 	if err != nil {
 		return nil, err

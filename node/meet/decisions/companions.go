@@ -17,15 +17,11 @@ var companionKind = store.Kind{
 	Name: "companions", Prefix: "meet/companion/", MaxEntries: 200_000, MaxBytes: 32 << 20, Life: 24 * time.Hour,
 }
 
-// shardCompanionLimit is like ShardLimit.
-const shardCompanionLimit = 5000
-
 // SetCompanion is like Keep, for a tab's choice. One that is off is kept, because it overrides the attribute in a token
 // from before an outage.
 func (ds *Store) SetCompanion(ctx context.Context, c rights.Controls, identity string, choice *meetpb.Decision) error {
 	key := directory.RoundKey(c.Meeting, identity)
-	_, known := ds.companions.Get(key)
-	if !known && ds.companions.CountUnder(directory.ShardOf(c.Meeting.Id)) >= shardCompanionLimit {
+	if !guestFits(ds.companions, c.Meeting, key) {
 		return ErrFull
 	}
 	choice.MadeMs = ds.Stamp(c)

@@ -37,6 +37,16 @@ const (
 	shardAdmissionLimit = 5000
 )
 
+// guestShardLimit is like ShardLimit, for each table to which guests can add. They can take any number of identities,
+// so one meeting gets only half of it.
+const guestShardLimit = 5000
+
+// guestFits reports whether such a table has a key, or space for it.
+func guestFits(t *store.Table[*meetpb.Decision], m *meetpb.Meeting, key string) bool {
+	_, known := t.Get(key)
+	return known || t.CountUnder(m.Id+"/") < guestShardLimit/2 && t.CountUnder(directory.ShardOf(m.Id)) < guestShardLimit
+}
+
 // ErrFull means that a shard has reached one of these limits.
 var ErrFull = errors.New("the owner's meetings have too many decisions")
 

@@ -28,9 +28,6 @@ var (
 	}
 )
 
-// shardAssignmentLimit is like ShardLimit.
-const shardAssignmentLimit = 5000
-
 // WatchGroups is like Watch, for groups and assignments.
 func (ds *Store) WatchGroups(changed func(id string)) {
 	ds.groups.Watch(byMeeting(changed))
@@ -66,8 +63,8 @@ func (ds *Store) KeepGroups(ctx context.Context, m *meetpb.Meeting, g *meetpb.Gr
 // Assign is like Keep, for a person's rights.Standing.Assignment.
 func (ds *Store) Assign(ctx context.Context, c rights.Controls, a rights.Attendee, d *meetpb.Decision) error {
 	key := directory.RoundKey(c.Meeting, a.Person())
-	old, known := ds.assignments.Get(key)
-	if !known && ds.assignments.CountUnder(directory.ShardOf(c.Meeting.Id)) >= shardAssignmentLimit {
+	old, _ := ds.assignments.Get(key)
+	if !guestFits(ds.assignments, c.Meeting, key) {
 		return ErrFull
 	}
 	d.MadeMs = max(ds.Stamp(c), c.Groups.GetOpenedMs()+1, old.GetMadeMs()+1)

@@ -17,7 +17,9 @@ var handKind = store.Kind{
 // SetHand records that an attendee has raised or lowered their hand. A lowered one is kept, because it overrides the
 // raised one in a token from before an outage.
 func (ds *Store) SetHand(m *meetpb.Meeting, a rights.Attendee, raised bool, at time.Time) {
-	ds.setHand(directory.RoundKey(m, a.Person()), raised, at)
+	if key := directory.RoundKey(m, a.Person()); guestFits(ds.hands, m, key) {
+		ds.setHand(key, raised, at)
+	}
 }
 
 func (ds *Store) setHand(key string, raised bool, at time.Time) {

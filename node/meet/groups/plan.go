@@ -67,12 +67,16 @@ type planProblem struct {
 }
 
 // readMembers returns the addresses of each group. A person can only be recognised by one, and be in one group.
-func readMembers(q layout) (addresses [][]string, problems []planProblem) {
-	listed := make(map[string]bool)
+func readMembers(q layout) (addresses [][]string, problems []planProblem, _ error) {
+	listed, count := make(map[string]bool), 0
 	for _, g := range q.Groups {
-		list, own := webapi.ReadNames(g.List), g.Members
+		list, fits := webapi.ReadNames(g.List, memberLimit-count)
+		own := g.Members
 		if g.List != "" {
 			own = nil
+		}
+		if count += len(own) + len(list.Entries) + len(list.Problems); !fits || count > memberLimit {
+			return nil, nil, errTooLarge
 		}
 		for _, e := range list.Entries {
 			switch {
@@ -89,19 +93,19 @@ func readMembers(q layout) (addresses [][]string, problems []planProblem) {
 		}
 		addresses = append(addresses, own)
 	}
-	return addresses, problems
+	return addresses, problems, nil
 }
 
 // savePlan replaces the prepared groups. None delete the plan. It saves nothing if a line is not accepted, or an
 // address is unknown.
 func (s *Service) savePlan(c *webapi.Call) (any, error) {
 	q, plan, err := readLayout(c)
-	if err = cmp.Or(err, s.api.Limits.Write(c.Meeting)); err != nil {
+	if err = cmp.Or(err, s.api.Limits.Write(c)); err != nil {
 		return nil, err
 	}
-	addresses, problems := readMembers(q)
-	if len(slices.Concat(addresses...))+len(problems) > memberLimit {
-		return nil, errTooLarge
+	addresses, problems, err := readMembers(q)
+	if err != nil {
+		return nil, err
 	}
 	unknown := []string{}
 	for i, g := range plan.Groups {

@@ -66,19 +66,30 @@ var (
 )
 
 // Read accepts the recipients of a mail program, the rows of a spreadsheet or a CSV file, and names alone. clean
-// prepares a name for display, and nameLimit is its greatest length in characters.
-func Read(text string, clean func(string) string, nameLimit int) List {
+// prepares a name for display, and nameLimit is its greatest length in characters. Read gives up and returns false if
+// the entries and the problems exceed limit.
+func Read(text string, clean func(string) string, nameLimit, limit int) (List, bool) {
 	lines := joinBrokenLines(strings.Split(lineBreak.Replace(text), "\n"))
-	r := reader{clean: clean, nameLimit: nameLimit, addresses: make(map[string]bool)}
+	if len(slices.DeleteFunc(slices.Clone(lines), isBlank)) > linesPerEntry*limit+titleLimit+1 {
+		return List{}, false
+	}
+	r := reader{clean: clean, nameLimit: nameLimit, limit: limit, addresses: make(map[string]bool)}
 	if t, ok := tableOf(lines); ok {
 		t.read(&r)
-		return r.List
+		return r.List, !r.exceeded()
 	}
 	for i, line := range lines {
-		r.readLine(i+1, bullet.ReplaceAllString(line, ""))
+		if !isBlank(line) {
+			r.readLine(i+1, bullet.ReplaceAllString(line, ""))
+		}
 	}
-	return r.List
+	return r.List, !r.exceeded()
 }
+
+// linesPerEntry allows for lines that name nobody, such as a bullet alone.
+const linesPerEntry = 2
+
+func isBlank(line string) bool { return strings.Trim(line, " \u00a0\t;,\"") == "" }
 
 // brokenLineLimit exceeds the lines of a postal address in one cell.
 const brokenLineLimit = 8
@@ -97,12 +108,17 @@ func joinBrokenLines(lines []string) []string {
 			join(i, i+1+n)
 		}
 	}
-	for i := len(lines) - 2; i >= 0; i-- {
+	isWrapped := func(i int) bool {
 		last, _ := utf8.DecodeLastRuneInString(strings.TrimSpace(lines[i]))
 		lastPart := lines[i][strings.LastIndexAny(lines[i], ";,")+1:]
 		endsWithName := (unicode.IsLetter(last) || last == '"') && !strings.Contains(lastPart, "@")
-		if endsWithName && strings.HasPrefix(strings.TrimSpace(lines[i+1]), "<") {
-			join(i, i+1)
+		return endsWithName && i+1 < len(lines) && strings.HasPrefix(strings.TrimSpace(lines[i+1]), "<")
+	}
+	first := 0
+	for i := range lines {
+		if !isWrapped(i) {
+			join(first, i)
+			first = i + 1
 		}
 	}
 	return lines
@@ -110,24 +126,29 @@ func joinBrokenLines(lines []string) []string {
 
 type reader struct {
 	List
-	clean     func(string) string
-	nameLimit int
+	clean            func(string) string
+	nameLimit, limit int
 	// These find duplicates. Two addresses tell namesakes apart.
 	addresses           map[string]bool
 	all, withoutAddress Set
 }
 
+func (r *reader) exceeded() bool { return len(r.Entries)+len(r.Problems) > r.limit }
+
 // readLine reads people who are separated by semicolons, or by commas.
 func (r *reader) readLine(number int, line string) {
 	parts := split(line, ';')
 	for _, part := range parts {
+		if r.exceeded() {
+			return
+		}
 		people, certain := splitAtCommas(part)
 		if !certain && (len(parts) == 1 || strings.Contains(part, "@")) {
 			r.refuse(Entry{Line: number, Text: part}, Ambiguous)
 			continue
 		}
 		for _, person := range people {
-			if strings.TrimSpace(person) != "" {
+			if strings.TrimSpace(person) != "" && !r.exceeded() {
 				r.add(Entry{Line: number, Text: person}, addressPattern.ReplaceAllString(person, ""), person)
 			}
 		}

@@ -68,23 +68,39 @@ func Of(text string) Name {
 func Key(text string) string { return strings.Join(Of(text), " ") }
 
 // Set has the names of several people. Its zero value is empty.
-type Set struct{ byKey map[string][]string }
+type Set struct{ patterns map[pattern]bool }
+
+// pattern describes names. Its title and its remark can be wildcard.
+type pattern struct{ key, title, remark string }
+
+// wildcard cannot be folded text, which has no capitals.
+const wildcard = "ANY"
 
 // Add enters a name.
 func (s *Set) Add(name string) {
-	if s.byKey == nil {
-		s.byKey = make(map[string][]string)
+	if s.patterns == nil {
+		s.patterns = make(map[pattern]bool)
 	}
-	s.byKey[Key(name)] = append(s.byKey[Key(name)], name)
+	key, remarks := Key(name), []string{remarkOf(name), wildcard}
+	for _, title := range []string{titleOf(name), wildcard} {
+		for _, remark := range remarks {
+			s.patterns[pattern{key, title, remark}] = true
+		}
+	}
 }
 
 // Has reports whether a name can mean one of them. Different titles or remarks tell namesakes apart, as in "M. Martin"
 // and "Mme Martin", but a missing one does not.
 func (s *Set) Has(name string) bool {
-	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
-	return slices.ContainsFunc(s.byKey[Key(name)], func(other string) bool {
-		return !differ(titleOf(name), titleOf(other)) && !differ(remarkOf(name), remarkOf(other))
-	})
+	key, remarks := Key(name), []string{cmp.Or(remarkOf(name), wildcard), ""}
+	for _, title := range []string{cmp.Or(titleOf(name), wildcard), ""} {
+		for _, remark := range remarks {
+			if s.patterns[pattern{key, title, remark}] {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // titleOf returns the first and the last letter of a title, which "Mme" and "Madame" share.

@@ -12,7 +12,8 @@ import (
 )
 
 func read(text string) List {
-	return Read(text, func(name string) string { return strings.Join(strings.Fields(name), " ") }, 60)
+	list, _ := Read(text, func(name string) string { return strings.Join(strings.Fields(name), " ") }, 60, 1000)
+	return list
 }
 
 // summary has each entry, problem and unused column, separated by " | ".
@@ -139,6 +140,22 @@ func TestNoLineIsDropped(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestReadGivesUpBeyondItsLimit(t *testing.T) {
+	for _, separator := range []string{"\n", "; ", "\tadjoint\n", "\n-\n"} {
+		for count, want := range map[int]bool{20: true, 21: false, 5000: false} {
+			var text strings.Builder
+			for i := range count {
+				fmt.Fprintf(&text, "Ann Roux%d%s", i, separator)
+			}
+			cleaned := 0
+			_, fits := Read(text.String(), func(name string) string { cleaned++; return name }, 60, 20)
+			if fits != want || cleaned > 21 {
+				t.Errorf("%d names with %q: fits is %v after %d were read", count, separator, fits, cleaned)
+			}
+		}
+	}
 }
 
 func FuzzRead(f *testing.F) {

@@ -45,9 +45,8 @@ func tableOf(lines []string) (table, bool) {
 	for _, separator := range "\t;," {
 		var t table
 		for i, line := range lines {
-			cells := split(line, separator)
-			if strings.Trim(line, " \u00a0\t;,\"") != "" {
-				t.rows = append(t.rows, row{i + 1, line, cells})
+			if !isBlank(line) {
+				t.rows = append(t.rows, row{i + 1, line, split(line, separator)})
 			}
 		}
 		if len(t.rows) == 0 {
@@ -141,6 +140,9 @@ func (r row) cell(column int) string {
 func (t *table) mostly(column int, test func(cell string) bool) bool {
 	balance := 0
 	for _, r := range t.rows {
+		if column >= len(r.cells) { // one wide row must not multiply the cost of all others
+			continue
+		}
 		switch cell := trim(r.cell(column)); {
 		case cell == "":
 		case test(cell):

@@ -70,7 +70,7 @@ func readDraft(c *webapi.Call) (pollRow, error) {
 // create adds a draft, or replaces the one with the same ID.
 func (s *Service) create(c *webapi.Call) (any, error) {
 	row, err := readDraft(c)
-	if err = cmp.Or(err, s.api.Limits.Write(c.Meeting)); err != nil {
+	if err = cmp.Or(err, s.api.Limits.Write(c)); err != nil {
 		return nil, err
 	}
 	if s.api.Restricted(c.Room) {

@@ -120,9 +120,6 @@ type votersView struct {
 }
 
 func (s *Service) listVoters(c *webapi.Call) (any, error) {
-	if err := s.api.Limits.Action(c); err != nil {
-		return nil, err
-	}
 	present, err := s.councils.Participants(c.Ctx, c.Meeting)
 	people := []council.ParticipantView{}
 	for _, p := range present {

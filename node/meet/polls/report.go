@@ -10,9 +10,6 @@ import (
 
 // report sends the record of decisions as a word processor's document, in the parameters' language and time zone.
 func (s *Service) report(c *webapi.Call) (any, error) {
-	if err := s.api.Limits.Action(c); err != nil {
-		return nil, err
-	}
 	language := c.Language()
 	zone, err := time.LoadLocation(webapi.Truncate(c.R.URL.Query().Get("zone"), webapi.NameLimit))
 	if err != nil {

@@ -175,7 +175,7 @@ func (s *Service) Serve() {
 	s.api.Meeting("POST /polls/{item}/close", s.close)
 	s.api.Meeting("POST /polls/{item}/cancel", s.cancel)
 	s.api.Meeting("POST /polls/{item}/record", s.recordBallots)
-	s.api.Meeting("POST /polls/{item}"+webapi.BallotPath, s.castBallot)
+	s.api.Meeting("POST /polls/{item}/ballot", s.castBallot)
 	s.api.Meeting("GET /voters", s.listVoters)
 	s.api.Meeting("GET /poll-report", s.report)
 }

@@ -177,9 +177,6 @@ func (s *Service) current(r reader, row pollRow, turnout int, chairs bool) pollV
 
 // show adds the published lists of a closed vote.
 func (s *Service) show(c *webapi.Call) (any, error) {
-	if err := s.api.Limits.Action(c); err != nil {
-		return nil, err
-	}
 	r := s.readerOf(c)
 	row, err := s.lookUp(c)
 	if err != nil || !r.maySee(row.Value) {

@@ -41,7 +41,7 @@ func (s *Routes) current(c *webapi.Call) (*filespb.File, error) {
 
 // revise stores the result of change as an edition, unless another host or the model has been quicker.
 func (s *Routes) revise(c *webapi.Call, version string, e files.Edition, change func(text) error) error {
-	if err := s.API.Limits.Write(c.Meeting); err != nil {
+	if err := s.API.Limits.Write(c); err != nil {
 		return err
 	}
 	f, err := s.current(c)
@@ -135,7 +135,7 @@ func (s *Routes) rewrite(c *webapi.Call) (any, error) {
 	if err != nil || f.Kind != filespb.Kind_MINUTES {
 		return nil, errNoFile
 	}
-	if err := s.API.Limits.Write(c.Meeting); err != nil {
+	if err := s.API.Limits.Write(c); err != nil {
 		return nil, err
 	}
 	err = s.Transcriber.RewriteMinutes(c.Ctx, f)

@@ -61,7 +61,7 @@ func (s *Routes) Serve() {
 	s.API.Meeting("GET /files/{name}", s.serveFile)
 	s.API.Meeting("DELETE /files/{item}", s.deleteFile)
 	s.API.Meeting("POST /files/{item}/retry", s.retryMinutes)
-	s.API.Meeting("POST /files/{item}"+webapi.EditPath, s.edit)
+	s.API.Meeting("POST /files/{item}/edit", s.edit)
 	s.API.Meeting("POST /files/{item}/approve", s.approve)
 	s.API.Meeting("POST /files/{item}/rewrite", s.rewrite)
 	s.API.Meeting("POST /shares", s.share)

@@ -59,7 +59,7 @@ func (s *Routes) shareViews(m *meetpb.Meeting) []ShareView {
 // because the host cannot have read them.
 func (s *Routes) share(c *webapi.Call) (any, error) {
 	var q struct{ Items []string }
-	if err := cmp.Or(c.Decode(&q), s.API.Limits.Write(c.Meeting)); err != nil {
+	if err := cmp.Or(c.Decode(&q), s.API.Limits.Write(c)); err != nil {
 		return nil, err
 	}
 	if len(q.Items) == 0 || len(q.Items) > shareItemLimit {
@@ -88,7 +88,7 @@ func (s *Routes) share(c *webapi.Call) (any, error) {
 }
 
 func (s *Routes) unshare(c *webapi.Call) (any, error) {
-	if err := s.API.Limits.Write(c.Meeting); err != nil {
+	if err := s.API.Limits.Write(c); err != nil {
 		return nil, err
 	}
 	return nil, s.shares.CommitDelete(c.Ctx, c.Meeting.Id+"/"+c.R.PathValue("item"))
@@ -114,7 +114,7 @@ func (s *Routes) identifyReader(c *webapi.Call) error {
 		return webapi.ErrNotFound
 	}
 	c.Proved = rights.Readers
-	return s.API.Limits.Action(c)
+	return nil
 }
 
 func (s *Routes) listShared(c *webapi.Call) (any, error) {

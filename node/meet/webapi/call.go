@@ -31,8 +31,13 @@ type Call struct {
 	Ctx     context.Context
 	Address string
 	Key     string // the API key of an application
+
+	cost    cost
 	body    []byte
-	browser string // see Router.browser
+	browser string   // see Router.browser
+	account string   // the caller's, if they have signed in
+	release func()   // frees the body's share of the node's memory
+	refunds []func() // undo what others would pay for an invalid request
 
 	rights.Caller
 	// These fields are set for the routes of a meeting. For a token of another room, only the last three are.
@@ -42,6 +47,18 @@ type Call struct {
 	Room, Here, Identity string
 	// Target and Setting describe a host's action in the audit log.
 	Target, Setting string
+}
+
+func (c *Call) end() {
+	if c.release != nil {
+		c.release()
+	}
+}
+
+func (c *Call) refund() {
+	for _, refund := range c.refunds {
+		refund()
+	}
 }
 
 // Concerns says which meeting a request is about.

@@ -48,6 +48,7 @@ var (
 	ErrRateLimited  = Fail(http.StatusTooManyRequests, "rate_limited", "too many requests; retry in a few seconds")
 	errStorageFull  = Fail(http.StatusInsufficientStorage, "storage_full",
 		"the service's storage is full; notify your administrator")
+	errLargeWithoutPass = Invalid("without a pass, the body can have at most %d bytes", smallBodySize)
 )
 
 var refusals = map[rights.Verdict]*Failure{

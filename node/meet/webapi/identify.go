@@ -26,7 +26,22 @@ func (rt *Router) Invitee(m *meetpb.Meeting, a rights.Attendee, p rights.Proof) 
 	}
 }
 
+// identifyInvitee reads the start of the body first if the link can be in it, so that a meeting which does not exist
+// looks like any other.
 func (rt *Router) identifyInvitee(c *Call) error {
+	if _, hasPass := Bearer(c.R); !hasPass {
+		if err := c.readStart(); err != nil {
+			return err
+		}
+	}
+	err := rt.identifyByPass(c)
+	if err == ErrNotFound && c.isLarge() {
+		return errLargeWithoutPass
+	}
+	return err
+}
+
+func (rt *Router) identifyByPass(c *Call) error {
 	m, err := rt.LookUp(c.R.PathValue("id"))
 	if err != nil {
 		return err
@@ -40,6 +55,7 @@ func (rt *Router) identifyInvitee(c *Call) error {
 	if err != nil {
 		return err
 	}
+	c.account = c.Pass.User
 	c.Identity, c.Caller = c.Pass.Identity(m), rt.Invitee(m, c.Pass.Attendee, rt.Checker.OfPass(m, c.Pass))
 	c.Here = rt.RoomOf(c.Controls, c.Standing)
 	return nil
@@ -52,7 +68,7 @@ func (rt *Router) IdentifyParticipant(c *Call) error {
 	if err != nil || claims.Video == nil || !claims.Video.RoomJoin || claims.Video.Room == "" {
 		return errBadToken
 	}
-	c.Room, c.Here, c.Identity = claims.Video.Room, claims.Video.Room, claims.Identity
+	c.Room, c.Here, c.Identity, c.account = claims.Video.Room, claims.Video.Room, claims.Identity, claims.User
 	id, isMeeting := directory.MeetingID(c.Room)
 	seat, seated := credentials.SeatOf(claims.Attributes)
 	if !isMeeting || !seated {
@@ -73,7 +89,7 @@ func (rt *Router) IdentifyParticipant(c *Call) error {
 
 // IdentifyAccount accepts every request, and notes whether its sender can own meetings.
 func (rt *Router) IdentifyAccount(c *Call) error {
-	if rt.Owner(c) != "" {
+	if c.account = rt.Owner(c); c.account != "" {
 		c.Proved = rights.Accounts
 	}
 	return nil

@@ -2,73 +2,123 @@ package webapi
 
 import (
 	"cmp"
+	"fmt"
 	"time"
 
+	"maille/node/meet/rights"
 	meetpb "maille/proto/meet"
 	"maille/relay/leaky"
 )
 
-// Rate limits of one node, in requests per second.
+// Rate limits of one node, in requests per second. Each class has one for a caller, and one for the guests of a meeting
+// at one address; see Call.Budgets.
 const (
-	// Actions are limited per host, and per room and address for other participants. The burst is a show of hands
-	// behind one NAT.
-	actionRate  = 20
-	actionBurst = 200
-	// Ballots are limited per room and address. A ministry behind one NAT answers a poll within seconds.
-	ballotRate  = 500
-	ballotBurst = 2000
-	// Chunks of attachments are limited per participant, whose page transfers up to 30 per second for each file.
-	chunkRate  = 100
-	chunkBurst = 200
-	// Writes go through Raft, and are limited per owner.
-	writeRate  = 1
-	WriteBurst = 20
+	// The burst of an address is a show of hands behind one NAT.
+	actionRate, actionBurst             = 20, 200
+	sharedActionRate, sharedActionBurst = 40, 400
+	// An audience behind one NAT reads a new poll within seconds.
+	lookupRate, lookupBurst             = 100, 500
+	sharedLookupRate, sharedLookupBurst = 2000, 10_000
+	// A voter can hold 200 proxies, and a ministry behind one NAT answers a poll within seconds.
+	ballotRate, ballotBurst             = 20, 200
+	sharedBallotRate, sharedBallotBurst = 500, 2000
+	// A page transfers up to 30 chunks per second for each file.
+	chunkRate, chunkBurst             = 100, 200
+	sharedChunkRate, sharedChunkBurst = 400, 800
+	// Writes go through Raft, and are limited per owner. The other hosts of one meeting can use delegatedShare of that.
+	writeRate, WriteBurst = 1, 20
+	delegatedShare        = 0.5
 	// LimiterSize is the number of clients that a limiter tracks.
 	LimiterSize = 50_000
 )
 
 // Limits is safe for concurrent use. Its methods return an error if the request must be refused.
 type Limits struct {
-	actions, ballots, chunks, writes leaky.Keyed
-	now                              func() time.Time
-	metrics                          *Metrics
+	classes                        [classes]struct{ own, shared *leaky.Keyed }
+	writes, delegatedWrites, tests *leaky.Keyed
+	now                            func() time.Time
+	metrics                        *Metrics
 }
 
 // NewLimits returns limits that nobody has used yet.
 func NewLimits(now func() time.Time, metrics *Metrics) *Limits {
+	limit := func(rate, burst float64) *leaky.Keyed {
+		return &leaky.Keyed{Rate: rate, Burst: burst, MaxKeys: LimiterSize}
+	}
 	return &Limits{
-		actions: leaky.Keyed{Rate: actionRate, Burst: actionBurst, MaxKeys: LimiterSize},
-		ballots: leaky.Keyed{Rate: ballotRate, Burst: ballotBurst, MaxKeys: LimiterSize},
-		chunks:  leaky.Keyed{Rate: chunkRate, Burst: chunkBurst, MaxKeys: LimiterSize},
-		writes:  leaky.Keyed{Rate: writeRate, Burst: WriteBurst, MaxKeys: LimiterSize},
-		now:     now, metrics: metrics,
+		classes: [classes]struct{ own, shared *leaky.Keyed }{
+			action: {limit(actionRate, actionBurst), limit(sharedActionRate, sharedActionBurst)},
+			lookup: {limit(lookupRate, lookupBurst), limit(sharedLookupRate, sharedLookupBurst)},
+			ballot: {limit(ballotRate, ballotBurst), limit(sharedBallotRate, sharedBallotBurst)},
+			chunk:  {limit(chunkRate, chunkBurst), limit(sharedChunkRate, sharedChunkBurst)},
+		},
+		writes: limit(writeRate, WriteBurst), delegatedWrites: limit(delegatedShare*writeRate, delegatedShare*WriteBurst),
+		tests: limit(writeRate, WriteBurst),
+		now:   now, metrics: metrics,
 	}
 }
 
+// Budgets names the caller, and the group that they cannot leave by taking a new identity. An account has no such
+// group, and the reader of a shared link no identity: their names are "". A stranger has neither, because any budget
+// that they could exhaust would be that of everyone behind the same proxy.
+//
+// Guests can drop their cookies, so their group is the meeting and the address. Those who are outside, those who are
+// admitted and the moderators are separate groups, so that nobody can use up the budget of someone with more rights.
+func (c *Call) Budgets() (own, shared string) {
+	switch {
+	case c.Proved == rights.Applications:
+		return "", "key " + c.Key
+	case c.account != "", c.Room == "":
+		return c.account, ""
+	case c.Identity != "":
+		own = c.Room + " " + cmp.Or(string(c.Pass.Attendee), c.Identity)
+	}
+	return own, fmt.Sprint(c.Room, " ", c.Source(), " ", c.Proved, c.Proof.AdmittedMs != 0, c.Role().Moderates())
+}
+
+// take does nothing for an empty key.
 func (l *Limits) take(from *leaky.Keyed, key string) error {
-	if from.Take(key, l.now()) {
+	if key == "" || from.Take(key, l.now()) {
 		return nil
 	}
 	l.metrics.Count(EventRateLimited)
 	return ErrRateLimited
 }
 
-// Action counts a request that uses the room.
-func (l *Limits) Action(c *Call) error {
-	if c.Role().Moderates() {
-		return l.take(&l.actions, string(c.Pass.Attendee))
+// charge counts a request against its group only if the caller's own budget allows it, so that one caller cannot use up
+// that of the group.
+func (l *Limits) charge(c *Call, k class) error {
+	own, shared := c.Budgets()
+	if err := l.take(l.classes[k].own, own); err != nil {
+		return err
 	}
-	return l.take(&l.actions, c.Room+c.Source()) // a guest can have any number of pseudonyms
+	return l.take(l.classes[k].shared, shared)
 }
 
-// Ballot counts a ballot, or an answer to a poll.
-func (l *Limits) Ballot(c *Call) error { return l.take(&l.ballots, c.Room+c.Source()) }
+// Action counts the rare request to a polled route that costs as much as an action.
+func (l *Limits) Action(c *Call) error { return l.charge(c, action) }
 
-// Chunk counts a request that uploads or downloads a part of an attachment.
-func (l *Limits) Chunk(c *Call) error { return l.take(&l.chunks, string(c.Pass.Attendee)) }
+// Write counts a change of the request's meeting.
+func (l *Limits) Write(c *Call) error { return l.WriteTo(c, c.Meeting) }
 
-// Write counts a write to the directory against a meeting's owner, or against a meeting that has none.
-func (l *Limits) Write(m *meetpb.Meeting) error { return l.take(&l.writes, cmp.Or(m.Owner, m.Id)) }
+// WriteTo counts a write through Raft against a meeting's owner, or against a meeting that has none. Others depend on
+// that budget, so the router refunds a request that turns out to be invalid.
+func (l *Limits) WriteTo(c *Call, m *meetpb.Meeting) error {
+	if c.Proved == rights.Invitees && !c.Standing.Owner {
+		if err := l.takeRefundable(c, l.delegatedWrites, m.Id); err != nil {
+			return err
+		}
+	}
+	return l.takeRefundable(c, l.writes, cmp.Or(m.Owner, m.Id))
+}
+
+func (l *Limits) takeRefundable(c *Call, from *leaky.Keyed, key string) error {
+	err := l.take(from, key)
+	if err == nil {
+		c.refunds = append(c.refunds, func() { from.Refund(key, l.now()) })
+	}
+	return err
+}
 
 // Test counts a connection test, which opens a room.
-func (l *Limits) Test(c *Call) error { return l.take(&l.writes, "test "+c.Room+c.Source()) }
+func (l *Limits) Test(c *Call) error { return l.take(l.tests, c.Room+c.Source()) }

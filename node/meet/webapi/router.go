@@ -1,10 +1,10 @@
 // Package webapi is the HTTP plumbing of the meeting service. Its Router identifies the caller of each route, asks
-// package rights, applies the rate limits and writes the audit log, so that a handler only has to act.
+// package rights, applies the rate limits, only then reads the body, and writes the audit log, so that a handler only
+// has to act.
 package webapi
 
 import (
 	"encoding/json"
-	"io"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -16,6 +16,7 @@ import (
 	"maille/node/clientaddr"
 	"maille/node/cluster"
 	"maille/node/config"
+	"maille/node/limits/sharing"
 	"maille/node/meet/credentials"
 	"maille/node/meet/decisions"
 	"maille/node/meet/directory"
@@ -29,25 +30,7 @@ const (
 	// HomePath is the service's home page. All of its routes except those of sign-in are below it.
 	HomePath     = "/m/"
 	MeetingsPath = HomePath + "api/meetings"
-	// bodyLimit fits the IDs of a full waiting room, in bytes.
-	bodyLimit = 16 << 10
-	// editLimit replaces it for the route that ends in EditPath, and fits the corrections of a transcript of two hours.
-	editLimit = 512 << 10
-	EditPath  = "/edit"
-	// listLimit replaces it for the listRoutes, and fits a list of a thousand participants.
-	listLimit = 128 << 10
-	// BallotPath ends the route that has its own rate limit.
-	BallotPath = "/ballot"
-	// ChunkPath ends the routes that transfer an attachment in chunks of at most ChunkLimit bytes. They have their own
-	// rate limit.
-	ChunkPath  = "/attachments/{item}"
-	ChunkLimit = 1 << 20
 )
-
-var listRoutes = []string{
-	"/groups/open", "/groups/plan", "/polls/{item}/open", "/polls/{item}/record", "/council/members",
-	"/council/sitting",
-}
 
 // Node is what a Router needs from the node. The parts of the service cannot reach it, and declare their own needs.
 type Node struct {
@@ -80,10 +63,11 @@ type Router struct {
 	node      Node
 	routes    []string
 	freshness freshness
+	buffers   sharing.Pool
 }
 
 // NewRouter returns a Router whose exported fields are not set yet.
-func NewRouter(n Node) *Router { return &Router{node: n} }
+func NewRouter(n Node) *Router { return &Router{node: n, buffers: sharing.Pool{Size: bufferLimit}} }
 
 // Now returns the cluster's time.
 func (rt *Router) Now() time.Time { return rt.node.Cluster.AgreedNow() }
@@ -109,50 +93,57 @@ func allowBearer(w http.ResponseWriter, r *http.Request) {
 func (rt *Router) Routes() []string { return slices.Sorted(slices.Values(rt.routes)) }
 
 // Handle registers a route. identify fills in Call.Caller, and may be nil. A route for which package rights has no rule
-// refuses every request.
+// refuses every request, and one that costs.go does not list gets the strictest limits.
 func (rt *Router) Handle(pattern string, identify func(*Call) error, h Handler) {
 	rt.routes = append(rt.routes, pattern)
-	who := rights.AudienceOf(pattern)
+	who, cost := rights.AudienceOf(pattern), costOf(pattern)
 	rt.node.HTTP.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
 		w.Header().Set("X-Content-Type-Options", "nosniff")
-		var result any
-		c, err := rt.read(w, r)
-		if err == nil && identify != nil {
-			err = identify(c)
+		c := rt.newCall(w, r, cost)
+		defer c.end()
+		if err := rt.admit(c, who, identify); err != nil {
+			c.skipBody(err)
+			rt.respond(w, pattern, nil, err)
+			return
 		}
-		if err == nil {
-			err = Refusal(c.Allow(who, rt.Now()))
-		}
-		if err == nil {
-			result, err = h(c)
+		result, err := h(c)
+		if err != nil && failureOf(err).Status < http.StatusInternalServerError {
+			c.refund()
 		}
 		rt.respond(w, pattern, result, err)
 	})
 }
 
-func (rt *Router) read(w http.ResponseWriter, r *http.Request) (*Call, error) {
+func (rt *Router) newCall(w http.ResponseWriter, r *http.Request, cost cost) *Call {
+	r = r.WithContext(r.Context()) // a copy, because net/http inspects the original's body
+	r.Body = http.MaxBytesReader(w, r.Body, cost.bodyLimit)
 	if _, ok := Bearer(r); ok { // such a request may come from any site, so its cookies must not count
 		allowBearer(w, r)
-		r = r.Clone(r.Context())
+		r.Header = r.Header.Clone()
 		r.Header.Del("Cookie")
-	} else if sameOrigin.Check(r) != nil {
-		return nil, errCrossOrigin
-	}
-	limit := int64(bodyLimit)
-	if strings.HasSuffix(r.Pattern, EditPath) {
-		limit = editLimit
-	} else if r.Method == http.MethodPost && strings.HasSuffix(r.Pattern, ChunkPath) {
-		limit = ChunkLimit
-	} else if slices.ContainsFunc(listRoutes, func(path string) bool { return strings.HasSuffix(r.Pattern, path) }) {
-		limit = listLimit
-	}
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limit))
-	if err != nil {
-		return nil, Invalid("the body is incomplete, or longer than %d bytes", limit)
 	}
 	address := clientaddr.Of(r).Client(rt.node.Config.TrustsProxy)
-	return &Call{W: w, R: r, Ctx: r.Context(), body: body, Address: address}, nil
+	return &Call{W: w, R: r, Ctx: r.Context(), Address: address, cost: cost}
+}
+
+// admit takes the steps that precede every handler. Each costs more than the one before, so the order matters.
+func (rt *Router) admit(c *Call, who rights.Audience, identify func(*Call) error) error {
+	if _, hasBearer := Bearer(c.R); !hasBearer && sameOrigin.Check(c.R) != nil {
+		return errCrossOrigin
+	}
+	if identify != nil {
+		if err := identify(c); err != nil {
+			return err
+		}
+	}
+	if err := Refusal(c.Allow(who, rt.Now())); err != nil {
+		return err
+	}
+	if err := rt.Limits.charge(c, c.cost.class); err != nil {
+		return err
+	}
+	return rt.readBody(c)
 }
 
 func (rt *Router) respond(w http.ResponseWriter, pattern string, result any, err error) {
@@ -189,20 +180,8 @@ func (rt *Router) Meeting(route string, h Handler) {
 			return nil, Excluded(exclusion)
 		}
 		c.Ctx = api.OnBehalfOf(c.Ctx, string(c.Pass.Attendee), c.Address)
-		count := rt.Limits.Action
-		switch {
-		case path == ChunkPath && method != http.MethodDelete:
-			count = rt.Limits.Chunk
-		case who == rights.Invitees || method == http.MethodGet:
-			return h(c)
-		case strings.HasSuffix(path, BallotPath):
-			count = rt.Limits.Ballot
-		}
-		if err := count(c); err != nil {
-			return nil, err
-		}
 		result, err := h(c)
-		if who >= rights.Moderators {
+		if who >= rights.Moderators && method != http.MethodGet {
 			rt.Audit(c, strings.TrimSpace(route), err)
 		}
 		return result, err

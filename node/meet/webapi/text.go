@@ -32,8 +32,10 @@ func CleanText(what, text string, limit int) (string, error) {
 	return text, nil
 }
 
-// ReadNames reads a pasted list of people.
-func ReadNames(list string) names.List { return names.Read(list, OneLine, NameLimit) }
+// ReadNames reads a pasted list of people, and reports whether it has at most limit of them.
+func ReadNames(list string, limit int) (names.List, bool) {
+	return names.Read(list, OneLine, NameLimit, limit)
+}
 
 // Truncate returns the first limit characters.
 func Truncate(text string, limit int) string {

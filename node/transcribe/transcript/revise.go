@@ -18,6 +18,8 @@ const (
 	maxRevisedSize = 16 << 20
 )
 
+var errName = fmt.Errorf("a name must have 1 to %d bytes", maxNameSize)
+
 // Revision is all that a host has changed in a transcript. Its indexes refer to the segments before the revision.
 //
 // A split is a Change that shortens a segment and an Insertion with the rest. A merge is a Change that extends one
@@ -101,6 +103,9 @@ func newEditor(segments []Segment) *editor {
 func (e *editor) rename(renames []Rename) error {
 	names, found := make(map[string]string), make(map[string]bool)
 	for _, r := range renames {
+		if len(r.To) > 2*maxNameSize { // it is read again for each of the speaker's segments
+			return errName
+		}
 		names[r.From] = r.To
 	}
 	for i, s := range e.segments {
@@ -130,7 +135,7 @@ func (e *editor) attribute(s *Segment, label string) error {
 	case isNumbered: // as a name, "Hall (2)" would be listed as a participant beside "Hall"
 		s.Identity, s.Name, s.Speaker, s.Voice = voice.Identity, voice.Name, voice.Speaker, voice.Voice
 	case name == "" || len(name) > maxNameSize:
-		return fmt.Errorf("a name must have 1 to %d bytes", maxNameSize)
+		return errName
 	default:
 		s.Identity, s.Name, s.Speaker, s.Voice = "", name, "", ""
 	}

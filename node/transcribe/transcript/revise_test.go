@@ -118,6 +118,7 @@ func TestInvalidRevisionChangesNothing(t *testing.T) {
 		"unknown speaker":      {Renames: []Rename{{"Hall (3)", "Lise"}}},
 		"empty name":           {Renames: []Rename{{"Hall (2)", "\u202e "}}},
 		"long name":            {Renames: []Rename{{"Hall (2)", strings.Repeat("é", maxNameSize/2+1)}}},
+		"padded name":          {Renames: []Rename{{"Hall (2)", strings.Repeat(" ", 1000) + "Lise"}}},
 		"unknown segment":      {Changes: []Change{{Correction{Index: 5}, nil, true}}},
 		"end before the start": {Changes: []Change{changeOf(2, "Ann", "d", 9)}},
 		"long text":            {Changes: []Change{changeOf(2, "Ann", strings.Repeat("x", maxLineSize+1), 12)}},

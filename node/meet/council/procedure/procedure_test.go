@@ -21,7 +21,8 @@ var start = time.Date(2027, 1, 5, 18, 0, 0, 0, time.UTC)
 
 func councilOf(list ...string) *meetpb.Council {
 	c := New()
-	SetMembers(c, names.Read(strings.Join(list, "\n"), strings.TrimSpace, 60).Entries)
+	read, _ := names.Read(strings.Join(list, "\n"), strings.TrimSpace, 60, len(list))
+	SetMembers(c, read.Entries)
 	return c
 }
 
@@ -274,6 +275,13 @@ func TestEditedListKeepsWhoStays(t *testing.T) {
 	}
 	if fmt.Sprint(got) != "[5>0 2>1 1>0 4>0]" || c.Rules.CastingVote != 0 {
 		t.Errorf("the members and their holders are %v, and the casting vote is %d", got, c.Rules.CastingVote)
+	}
+}
+
+func TestOverlongNamesAreNotCompared(t *testing.T) {
+	name := strings.Repeat("ab ", suggestedWordLimit+1)
+	if got := Attend(councilOf(name), []Participant{{ID: "guest-a", Name: name}}, nil).Suggestions(); len(got) > 0 {
+		t.Errorf("the suggestions are %v", got)
 	}
 }
 
