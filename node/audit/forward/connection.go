@@ -1,10 +1,12 @@
 package forward
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"io"
+	"math"
 	"net"
 	"os"
 	"sync"
@@ -17,9 +19,11 @@ import (
 const (
 	// dialTimeout limits name resolution, the connection and the TLS handshake together.
 	dialTimeout = 10 * time.Second
-	// writeTimeout is how long a collector may hang before its connection is replaced. It is long, because the lines in
-	// that connection's buffers may be lost with it.
+	// writeTimeout is how long a collector may accept or acknowledge nothing before its connection is replaced. It is
+	// long, because the lines in the collector's buffers may be lost with that connection.
 	writeTimeout = time.Minute
+	// acknowledgementInterval is how often the send queue is polled, because no event reports that it has drained.
+	acknowledgementInterval = 50 * time.Millisecond
 	// rejectionTimeout is how long a remote collector has to reject a batch. A write succeeds even if the port is
 	// closed (UDP), the collector has just stopped (TCP), or it refuses the client certificate (TLS 1.3).
 	rejectionTimeout = 250 * time.Millisecond
@@ -31,14 +35,15 @@ const (
 )
 
 var (
-	errHung   = errors.New("the collector hangs, or is too slow")
+	errHung   = errors.New("the collector is unreachable, hangs, or is too slow")
 	errClosed = errors.New("the collector closed the connection")
 )
 
 // connection is a connection to the collector. It breaks when the context of connect is done.
 type connection struct {
 	cfg     Config
-	conn    net.Conn
+	socket  net.Conn
+	conn    net.Conn    // the socket, or TLS over it
 	release func() bool // detaches the connection from that context
 	reader  sync.WaitGroup
 	broken  chan struct{}
@@ -52,7 +57,7 @@ func connect(ctx context.Context, cfg Config) (*connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &connection{cfg: cfg, conn: socket, broken: make(chan struct{})}
+	c := &connection{cfg: cfg, socket: socket, conn: socket, broken: make(chan struct{})}
 	if cfg.Transport == "tls" {
 		secured := tls.Client(socket, cfg.TLS)
 		if err := secured.HandshakeContext(dialing); err != nil {
@@ -61,7 +66,7 @@ func connect(ctx context.Context, cfg Config) (*connection, error) {
 		}
 		c.conn = secured
 	}
-	c.release = context.AfterFunc(ctx, func() { _ = socket.Close() }) // closing TLS would wait for a hung collector
+	c.release = context.AfterFunc(ctx, c.abort)
 	fault.Critical(&c.reader, c.watch)
 	return c, nil
 }
@@ -96,27 +101,70 @@ func (c *connection) batchSize() int {
 	return MaxBatch
 }
 
-// deliver sends a batch, which may be empty, and returns the items that must be sent again.
-func (c *connection) deliver(batch []item) ([]item, error) {
+// deliver sends a batch, which may be empty, and returns how many of its items need not be sent again.
+func (c *connection) deliver(batch []item) (delivered int, err error) {
 	local := c.cfg.Transport == "journal" || c.cfg.Transport == "unix" // a successful write is a delivery
 	for i, it := range batch {
 		err := c.write(format(c.cfg, it.line()))
 		if err != nil && local {
-			return batch[i:], err
+			return i, err
 		}
 		if err != nil {
-			return batch, err
+			return 0, err
 		}
 	}
 	if local {
-		return nil, nil
+		return len(batch), nil
 	}
+	if err := c.awaitAcknowledgement(); err != nil {
+		return 0, err
+	}
+	if err := c.wait(rejectionTimeout); err != nil {
+		return 0, err
+	}
+	return len(batch), nil
+}
+
+// wait returns an error if the connection breaks within d.
+func (c *connection) wait(d time.Duration) error {
 	select {
 	case <-c.broken:
-		return batch, c.err
-	case <-time.After(rejectionTimeout):
-		return nil, nil
+		return c.err
+	case <-time.After(d):
+		return nil
 	}
+}
+
+// awaitAcknowledgement waits until the collector's machine has acknowledged all that was written.
+func (c *connection) awaitAcknowledgement() error {
+	for least, progress := math.MaxInt, time.Now(); ; {
+		switch left, err := c.unacknowledged(); {
+		case err != nil || left == 0:
+			return err
+		case left < least:
+			least, progress = left, time.Now()
+		case time.Since(progress) >= writeTimeout:
+			return errHung
+		}
+		if err := c.wait(acknowledgementInterval); err != nil {
+			return err
+		}
+	}
+}
+
+// unacknowledged returns the size of the send queue. UDP has no acknowledgements, so it is 0 there.
+func (c *connection) unacknowledged() (size int, err error) {
+	switch socket := c.socket.(type) {
+	case interface{ Unacknowledged() (int, error) }: // a simulated socket
+		return socket.Unacknowledged()
+	case *net.TCPConn:
+		raw, failed := socket.SyscallConn()
+		if failed == nil {
+			failed = raw.Control(func(fd uintptr) { size, err = sendQueueSize(fd) })
+		}
+		return size, cmp.Or(failed, err)
+	}
+	return 0, nil
 }
 
 func (c *connection) write(message []byte) error {
@@ -128,6 +176,15 @@ func (c *connection) write(message []byte) error {
 		return errHung
 	}
 	return err
+}
+
+// abort discards the send queue, which the kernel could otherwise deliver after the lines of the next connection. It
+// bypasses TLS, whose Close would wait for a hung collector.
+func (c *connection) abort() {
+	if socket, ok := c.socket.(interface{ SetLinger(int) error }); ok {
+		_ = socket.SetLinger(0) // fails only if the socket is closed
+	}
+	_ = c.socket.Close()
 }
 
 func (c *connection) close() {

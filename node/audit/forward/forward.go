@@ -3,16 +3,16 @@
 // Forwarder.Send only appends to a bounded queue, and one goroutine does all network I/O, so a dead or slow collector
 // delays nothing else. Lines that do not fit are replaced by a gap line, which says how many they were.
 //
-// Syslog has no acknowledgements. A batch therefore counts as delivered if its connection is still open shortly after
-// it was written, and is otherwise sent again. So a collector can receive a line twice, and one that crashes or loses
-// datagrams can miss lines that are not counted here. The hash chain reveals both.
+// Syslog has no acknowledgements, but TCP has. A batch counts as delivered once the collector's machine has acknowledged
+// it and the connection is still open shortly afterwards, and is otherwise sent again. So a collector can receive a line
+// twice. A sender cannot know of lines that a collector loses after receiving them, or of lost datagrams. The hash chain
+// reveals all of these.
 package forward
 
 import (
 	"context"
 	"crypto/tls"
 	"log/slog"
-	"math"
 	"net"
 	"sync"
 	"time"
@@ -49,7 +49,7 @@ type Config struct {
 	TLS      *tls.Config
 	Node     string
 	Facility int
-	// GapFile carries the number of lines that a shutdown has dropped to the next start. It may be "".
+	// GapFile carries the number of lines that a shutdown or a crash has dropped to the next start. It may be "".
 	GapFile string
 	Dial    func(ctx context.Context, network, address string) (net.Conn, error)
 	Log     *slog.Logger
@@ -65,9 +65,10 @@ type Forwarder struct {
 	wg      sync.WaitGroup
 
 	// The fields below are owned by the run goroutine.
-	batch    []item // taken from the queue, and not delivered yet
-	failures int    // since the last delivery
+	failures int // since the last delivery
 	logged   time.Time
+
+	saved savedGap // owned by the checkpoint goroutine while it runs
 
 	mu      sync.Mutex // guards the fields below
 	waiting time.Time  // since when the collector has owed a connection or a delivery; zero if it owes none
@@ -80,6 +81,7 @@ func Start(cfg Config) *Forwarder {
 	f := &Forwarder{cfg: cfg, queue: newQueue(), closing: make(chan struct{}), abort: abort}
 	f.restoreGap()
 	cfg.Faults.Loop(ctx, &f.wg, "audit log forwarding", func() { f.run(ctx) })
+	cfg.Faults.Loop(ctx, &f.wg, "audit log checkpoints", f.checkpoint)
 	return f
 }
 
@@ -117,7 +119,11 @@ func (f *Forwarder) Close() {
 	defer cancel()
 	context.AfterFunc(timeout, f.abort)
 	f.wg.Wait()
-	f.saveGap(merge(append(f.batch, f.queue.take(math.MaxInt)...)))
+	gap := f.queue.undelivered(0)
+	if gap.lost > 0 {
+		f.cfg.Log.Error("audit log lines were not forwarded before the shutdown", "to", f.cfg.Address, "lines", gap.lost)
+	}
+	f.saveGap(gap)
 }
 
 func (f *Forwarder) run(ctx context.Context) {
@@ -149,19 +155,23 @@ func (f *Forwarder) isClosing() bool {
 
 // connectAndSend uses one connection until it fails. It returns nil once Close was called and all lines are delivered.
 // It connects even if no line is waiting, so that a wrong setting shows before the first meeting.
-func (f *Forwarder) connectAndSend(ctx context.Context) error {
-	f.await()
+func (f *Forwarder) connectAndSend(ctx context.Context) (err error) {
+	f.await(nil)
 	c, err := connect(ctx, f.cfg)
 	if err != nil {
 		return err
 	}
-	defer c.close()
-	for {
-		if len(f.batch) == 0 {
-			f.batch = f.queue.take(c.batchSize())
+	defer func() {
+		if err != nil {
+			c.abort()
 		}
-		f.await()
-		f.batch, err = c.deliver(f.batch)
+		c.close()
+	}()
+	for {
+		batch := f.queue.take(c.batchSize())
+		f.await(batch)
+		count, err := c.deliver(batch)
+		f.queue.confirm(count)
 		if err != nil {
 			return err
 		}
@@ -179,10 +189,10 @@ func (f *Forwarder) connectAndSend(ctx context.Context) error {
 }
 
 // await starts the stall timeout. It counts the time in the queue, so that a collector that falls behind is reported.
-func (f *Forwarder) await() {
+func (f *Forwarder) await(batch []item) {
 	since := time.Now()
-	if len(f.batch) > 0 && f.batch[0].lost == 0 {
-		since = f.batch[0].queued
+	if len(batch) > 0 && batch[0].lost == 0 {
+		since = batch[0].queued
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -14,6 +14,10 @@ import (
 // not in the node's files.
 const GapEvent = "forwarding_gap"
 
+// checkpointInterval is how often, and after how long, undelivered lines are counted in the gap file. A healthy collector
+// confirms a line sooner, so that nothing is written.
+const checkpointInterval = time.Second
+
 // gapLine uses the field names of audit.Entry.
 type gapLine struct {
 	Time  time.Time `json:"time"`
@@ -24,9 +28,11 @@ type gapLine struct {
 }
 
 // merge returns the gap that replaces consecutive items.
-func merge(items []item) (gap item) {
-	for _, it := range items {
-		gap = item{Line: Line{Time: it.Time, Hash: it.Hash}, lost: gap.lost + max(it.lost, 1)}
+func merge(lists ...[]item) (gap item) {
+	for _, items := range lists {
+		for _, it := range items {
+			gap = item{Line: Line{Time: it.Time, Hash: it.Hash}, lost: gap.lost + max(it.lost, 1)}
+		}
 	}
 	return gap
 }
@@ -40,17 +46,42 @@ func (it item) line() Line {
 	return Line{Time: it.Time, Event: GapEvent, JSON: text}
 }
 
+// checkpoint keeps the gap file current until Close is called, so that a crash during an outage is reported too.
+func (f *Forwarder) checkpoint() {
+	tick := time.NewTicker(checkpointInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+			f.saveGap(f.queue.undelivered(checkpointInterval))
+		case <-f.closing:
+			return
+		}
+	}
+}
+
+// saveGap replaces the gap file, or deletes it if the gap is empty.
 func (f *Forwarder) saveGap(gap item) {
-	if gap.lost == 0 {
+	if f.cfg.GapFile == "" || !f.saved.failed && gap.lost == f.saved.lost && gap.Hash == f.saved.hash {
 		return
 	}
-	f.cfg.Log.Error("audit log lines were not forwarded before the shutdown", "to", f.cfg.Address, "lines", gap.lost)
-	if f.cfg.GapFile == "" {
-		return
+	var err error
+	if gap.lost > 0 {
+		err = filesystem.WriteFile(f.cfg.GapFile, gap.line().JSON, 0o600)
+	} else if err = os.Remove(f.cfg.GapFile); errors.Is(err, fs.ErrNotExist) {
+		err = nil
 	}
-	if err := filesystem.WriteFile(f.cfg.GapFile, gap.line().JSON, 0o600); err != nil {
+	if err != nil && !f.saved.failed {
 		f.cfg.Log.Error("cannot save the number of audit log lines that were not forwarded", "err", err)
 	}
+	f.saved = savedGap{gap.lost, gap.Hash, err != nil}
+}
+
+// savedGap describes the gap file.
+type savedGap struct {
+	lost   uint64
+	hash   string
+	failed bool // the file could not be written or read
 }
 
 func (f *Forwarder) restoreGap() {
@@ -60,11 +91,12 @@ func (f *Forwarder) restoreGap() {
 	}
 	var saved gapLine
 	if err == nil {
-		err = errors.Join(json.Unmarshal(text, &saved), os.Remove(f.cfg.GapFile))
+		err = json.Unmarshal(text, &saved)
 	}
 	if err != nil {
 		f.cfg.Log.Error("cannot restore the number of audit log lines that were not forwarded", "err", err)
 	}
+	f.saved = savedGap{saved.Lost, saved.Previous, err != nil}
 	if saved.Lost > 0 {
 		f.queue.addShutdownGap(item{Line: Line{Time: saved.Time, Hash: saved.Previous}, lost: saved.Lost})
 	}

@@ -18,7 +18,7 @@ const (
 // Drops counts dropped lines by reason.
 type Drops struct {
 	QueueFull, TooLarge uint64
-	// Shutdown counts the lines that were not delivered when the node last stopped.
+	// Shutdown counts the lines that were not delivered when the node last stopped or crashed.
 	Shutdown uint64
 }
 
@@ -36,6 +36,7 @@ type queue struct {
 	ready chan struct{} // signals that items may not be empty
 
 	mu       sync.Mutex // guards the fields below
+	batch    []item     // taken, and not confirmed yet
 	items    []item
 	lines    int // the items that are not gaps
 	dropped  Drops
@@ -74,25 +75,46 @@ func (q *queue) drop(gap item, counter *uint64) {
 	if start > 0 && q.items[start-1].lost > 0 {
 		start--
 	}
-	q.items = append(q.items[:start], merge(append(q.items[start:], gap)))
+	q.items = append(q.items[:start], merge(q.items[start:], []item{gap}))
 }
 
-// take removes and returns the oldest items, up to n.
+// take returns the unconfirmed items of the last batch or, if there are none, a new batch of up to n items.
 func (q *queue) take(n int) []item {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	n = min(n, len(q.items))
-	taken := slices.Clone(q.items[:n])
-	q.items = slices.Delete(q.items, 0, n)
-	for _, it := range taken {
-		if it.lost == 0 {
-			q.lines--
+	if len(q.batch) == 0 {
+		n = min(n, len(q.items))
+		q.batch = slices.Clone(q.items[:n])
+		q.items = slices.Delete(q.items, 0, n)
+		for _, it := range q.batch {
+			if it.lost == 0 {
+				q.lines--
+			}
 		}
 	}
 	if len(q.items) > 0 {
 		q.signal()
 	}
-	return taken
+	return q.batch
+}
+
+// confirm forgets the first n items of the batch.
+func (q *queue) confirm(n int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.batch = q.batch[n:]
+}
+
+// undelivered returns the gap that replaces all items, provided that the oldest has waited for the given time.
+func (q *queue) undelivered(wait time.Duration) item {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, items := range [][]item{q.batch, q.items} {
+		if len(items) > 0 && time.Since(items[0].queued) >= wait {
+			return merge(q.batch, q.items)
+		}
+	}
+	return item{}
 }
 
 func (q *queue) signal() {
