@@ -63,7 +63,7 @@ func (j *job) deleteChunks(ctx context.Context, f *finisher) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
-	if j.revoked() && j.store.Discard(ctx) == nil {
+	if j.revoked() && j.discard(ctx) == nil {
 		return
 	}
 	// A node that has lost the recording needs the credentials when it returns, and may have media on its disk.
@@ -74,12 +74,17 @@ func (j *job) deleteChunks(ctx context.Context, f *finisher) {
 	}
 	f.rec.Term = j.record.Term
 	done, err := f.retire(ctx, false)
-	if err != nil {
+	if err != nil && !errors.Is(err, errUndeleted) {
 		j.log.Warn("failed to delete recording chunks; will retry later", "err", err)
 	}
 	if !done && !lost {
 		j.registry.saveLeftover(j.record, j.info)
 	}
+}
+
+// discard deletes all chunks of the job's file.
+func (j *job) discard(ctx context.Context) error {
+	return j.env.noteDeletion(chunkSetName(j.info.EgressId, j.file), j.store.Discard(ctx))
 }
 
 // setLocalOnly records whether this node has chunks that no other node can read. If the bucket is only behind, another
@@ -146,7 +151,9 @@ func (j *job) openStore(ctx context.Context, recording bool) error {
 		j.store, j.output = disk, disk
 		return dirError(err)
 	}
-	b, err := storage.OpenS3(j.workspace.bucket(j.plan, name, j.file, j.unit, j.setStorageErr))
+	to := j.workspace.bucket(j.plan, name, j.file, j.unit, j.setStorageErr)
+	to.HasChunks = inBucket(j.record, j.file)
+	b, err := storage.OpenS3(to)
 	if err != nil {
 		if err = errors.Join(err, disk.Close()); j.plan.DefaultStorage != "" {
 			return destinationError(err)

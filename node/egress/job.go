@@ -188,7 +188,11 @@ func (j *job) abort() {
 	if _, taken := j.registry.recordings.Get(j.info.EgressId); !j.resumes && !taken {
 		ctx, cancel := context.WithTimeout(j.env.ctx, cleanupTimeout)
 		defer cancel()
-		_ = j.unit.Do(func() { _ = j.store.Discard(ctx) })
+		_ = j.unit.Do(func() {
+			if err := j.store.Discard(ctx); err != nil { // the recording has no record under which to retry
+				j.log.Warn("cannot delete the chunks of a recording that did not start; delete them manually", "err", err)
+			}
+		})
 	}
 	_ = j.unit.Do(func() { _ = j.store.Close() })
 }

@@ -87,16 +87,23 @@ func (p *purger) resolve(ctx context.Context, rec *meshpb.Recording, info *livek
 // purgeBucket deletes a recording's leftover chunks from its bucket, if it has one.
 func (p *purger) purgeBucket(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo) {
 	planned, err := p.workspace.plan(info)
-	for file := 0; err == nil && planned.S3 != nil && file <= currentFile(rec, info); file++ {
-		var b *storage.S3
-		if b, err = storage.OpenS3(p.workspace.bucket(planned, chunkSetName(info.EgressId, file), file, p.unit, func(error) {})); err == nil {
-			err = b.Discard(ctx)
-			_ = b.Close()
-		}
-	}
 	if err != nil {
 		p.log.Warn("failed to delete recording chunks", "egress", info.EgressId, "err", err)
 		return
 	}
-	p.registry.leftovers.Delete(info.EgressId)
+	done := true
+	for file := 0; planned.S3 != nil && file <= currentFile(rec, info); file++ {
+		name := chunkSetName(info.EgressId, file)
+		to := p.workspace.bucket(planned, name, file, p.unit, func(error) {})
+		to.HasChunks = inBucket(rec, file)
+		b, err := storage.OpenS3(to)
+		if err == nil {
+			err = b.Discard(ctx)
+			_ = b.Close()
+		}
+		done = p.noteDeletion(name, err) == nil && done
+	}
+	if done {
+		p.registry.leftovers.Delete(info.EgressId)
+	}
 }

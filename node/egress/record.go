@@ -37,6 +37,11 @@ func onlyOn(rec *meshpb.Recording, file int) string {
 	return rec.OnlyOn[file]
 }
 
+// inBucket reports whether a node has recorded that the bucket accepts a file's chunks.
+func inBucket(rec *meshpb.Recording, file int) bool {
+	return file < len(rec.GetOnlyOn()) && rec.OnlyOn[file] == ""
+}
+
 // missingFile reports whether a recording lacks a file that some node may still produce.
 func missingFile(info *livekit.EgressInfo) bool {
 	return slices.ContainsFunc(info.FileResults, func(f *livekit.FileInfo) bool { return f.Filename == "" })

@@ -45,7 +45,7 @@ func (f *finisher) retire(ctx context.Context, overdue bool) (done bool, err err
 	if errors.Is(err, storage.ErrTaken) {
 		return false, nil
 	}
-	return done && err == nil, err
+	return done && err == nil, f.env.noteDeletion(chunkSetName(f.info.EgressId, f.file), err)
 }
 
 // contested reports whether another node may still store a version of the file, or has stored one that this node has

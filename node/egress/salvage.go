@@ -42,7 +42,8 @@ func salvageActionFor(rec *meshpb.Recording, info *livekit.EgressInfo, file int)
 // nothing is left to do.
 func (f *finisher) salvage(ctx context.Context) (done bool, err error) {
 	if deleted := f.workspace.deleted; deleted != nil && deleted(f.info.RoomName, f.info.EgressId) || f.revoked() {
-		return true, f.output.Discard(ctx)
+		err := f.discard(ctx)
+		return err == nil, err
 	}
 	overdue := ended(f.info) && f.clock.now().Sub(time.Unix(0, max(f.info.EndedAt, f.info.UpdatedAt))) >= absenceTimeout
 	if err := f.open(ctx); err != nil {

@@ -162,7 +162,7 @@ func (s *salvager) conclude(name string, state *salvageState, action salvageActi
 	state.running = false
 	// Chunks vanish while another node deletes those that it has stored.
 	retriable := errors.Is(err, errPostponed) || errors.Is(err, storage.ErrUnavailable) ||
-		errors.Is(err, fs.ErrNotExist)
+		errors.Is(err, fs.ErrNotExist) || errors.Is(err, errUndeleted)
 	switch {
 	case action == share: // whatever the bucket lacks at the end becomes a further file
 		state.shared = true

@@ -23,6 +23,8 @@ type env struct {
 	// unit runs short-lived work that belongs to no job, and has nothing to clean up after a panic.
 	unit *fault.Unit
 
+	undeleted undeleted
+
 	ctx    context.Context // canceled when Close abandons unfinished work
 	cancel context.CancelFunc
 	// watching is canceled as soon as shutdown starts.
@@ -83,6 +85,7 @@ func New(d feature.Deps) (*Service, error) {
 	d.API(s.methods())
 	d.Events.Subscribe(func(e *livekit.WebhookEvent) { _ = s.unit.Do(func() { s.autoStarter.onEvent(e) }) })
 	d.Problems(s.lister.problems)
+	d.Problems(s.undeleted.problems)
 	d.Metrics(storage.NewMetrics(w.dir))
 	return s, nil
 }

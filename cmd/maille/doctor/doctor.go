@@ -84,6 +84,7 @@ func Examine(ctx context.Context, cfg config.Config, m Machine) []Finding {
 		{"buffers", e.buffers},
 		{"encryption", e.diskEncryption},
 		{"encryption", e.bucketEncryption},
+		{"bucket", e.bucketUploads},
 		{"ffmpeg", e.ffmpeg},
 		{"effects", e.effects},
 		{"sign-in", e.signIn},

@@ -2,12 +2,9 @@ package doctor
 
 import (
 	"context"
-	"log/slog"
-	"net/http"
 	"strings"
 
 	"maille/node/egress/storage"
-	"maille/proto/livekit"
 )
 
 // diskEncryption never fails, because a hypervisor or a disk can encrypt without the kernel knowing.
@@ -54,28 +51,10 @@ func (e *examination) bucketEncryption(ctx context.Context) {
 	}
 }
 
-func (e *examination) bucketDefault(ctx context.Context) (bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	bucket, err := storage.NewDefault(e.cfg.Record.S3, e.Net.DialContext, slog.New(slog.DiscardHandler))
-	if err != nil {
-		return false, err
-	}
-	s, err := storage.OpenS3(storage.Bucket{
-		To: new(livekit.S3Upload), Default: bucket, Dial: e.Net.DialContext, Proxy: http.ProxyFromEnvironment,
-		Resolve: e.lookupHost,
+func (e *examination) bucketDefault(ctx context.Context) (enabled bool, err error) {
+	err = e.withBucket(ctx, func(s *storage.S3, ctx context.Context) (err error) {
+		enabled, err = s.DefaultEncryption(ctx)
+		return err
 	})
-	if err != nil {
-		return false, err
-	}
-	defer s.Close()
-	return s.DefaultEncryption(ctx)
-}
-
-func (e *examination) lookupHost(ctx context.Context, host string) (out []string, err error) {
-	addresses, err := e.Lookup(ctx, host)
-	for _, a := range addresses {
-		out = append(out, a.String())
-	}
-	return out, err
+	return enabled, err
 }

@@ -61,6 +61,12 @@ func TestEncryption(t *testing.T) {
 		"warning: bucket meetings is not known to be encrypted: cannot read": func(f *fixture) {
 			f.serveBucket(200, "<ListBucketResult/>")
 		},
+		"warning: the parts of an interrupted upload could not be deleted: cannot abort unfinished uploads in bucket meetings: the access key needs the s3:ListBucketMultipartUploads": func(f *fixture) {
+			f.serveBucket(403, denied)
+		},
+		"ok: the node can list the unfinished uploads": func(f *fixture) {
+			f.serveBucket(200, "<ListMultipartUploadsResult/>")
+		},
 		"ok: data_dir is encrypted with fscrypt":                                               onlyDataDir,
 		"warning: not known to be encrypted: record.dir (/srv), audit.dir (permission denied)": onlyDataDir,
 	} {

@@ -368,13 +368,10 @@ func (c *Copied) finishCopying(ctx context.Context) error {
 	}
 }
 
-// Discard deletes all chunks, whether or not a file holds them.
+// Discard deletes all chunks, whether or not a file holds them, and the parts of unfinished uploads.
 func (c *Copied) Discard(ctx context.Context) error {
-	err := errors.Join(c.finishCopying(ctx), c.disk.Discard(ctx))
-	c.mu.Lock()
-	remote := c.sharing != unshared
-	c.mu.Unlock()
-	if remote {
+	err := errors.Join(c.finishCopying(ctx), c.abortNoted(ctx, c.disk), c.disk.Discard(ctx))
+	if !c.Unshared() || c.hasChunks.Load() {
 		err = errors.Join(err, c.S3.Discard(ctx))
 	}
 	return err

@@ -53,7 +53,10 @@ func Unfinished(dir string) (ids []string) {
 // Purge deletes the chunks of the recordings under dir that have had no new chunk since the given time, unless keep
 // returns true for them. It returns the IDs of the purged recordings.
 func Purge(dir string, since time.Time, keep func(id string) bool) (purged []string, err error) {
-	list, _ := os.ReadDir(filepath.Join(dir, unfinishedDir))
+	list, err := os.ReadDir(filepath.Join(dir, unfinishedDir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
 	for _, e := range list {
 		info, failed := e.Info() // a new chunk updates the directory's mtime
 		if failed != nil || !info.ModTime().Before(since) || keep(e.Name()) {
@@ -89,12 +92,18 @@ func (d *Disk) Put(_ context.Context, name string, data []byte) error {
 
 func isChunk(name string) bool { return !isMarker(name) && !strings.HasSuffix(name, ".next") }
 
-// List implements Store.
-func (d *Disk) List(context.Context) (names []string, err error) {
+// entries returns the chunks, markers and temporary files.
+func (d *Disk) entries() ([]fs.DirEntry, error) {
 	list, err := fs.ReadDir(d.root.FS(), d.at(""))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
+	return list, err
+}
+
+// List implements Store.
+func (d *Disk) List(context.Context) (names []string, err error) {
+	list, err := d.entries()
 	for _, e := range list {
 		if isChunk(e.Name()) {
 			names = append(names, e.Name())
@@ -278,28 +287,34 @@ func (d *Disk) StoredSize(_ context.Context, filename string) (int64, error) {
 	return info.Size(), nil
 }
 
-// Retire deletes chunks that finished files hold, and their directory if it has no others.
+// Retire deletes chunks that finished files hold, and their directory if it has no others and no upload marker.
 func (d *Disk) Retire(_ context.Context, chunks []string, _ []Version) error {
 	for _, name := range chunks {
 		if err := d.root.RemoveAll(d.at(name)); err != nil {
 			return err
 		}
 	}
-	left, _ := fs.ReadDir(d.root.FS(), d.at("")) // it may not exist
-	if slices.ContainsFunc(left, func(e fs.DirEntry) bool { return isChunk(e.Name()) }) {
-		return nil
+	left, err := d.entries()
+	if err != nil || slices.ContainsFunc(left, func(e fs.DirEntry) bool { return isChunk(e.Name()) }) {
+		return err
 	}
-	for _, e := range left {
+	for _, e := range slices.DeleteFunc(left, func(e fs.DirEntry) bool { return isUploadMarker(e.Name()) }) {
 		if err := d.root.RemoveAll(d.at(e.Name())); err != nil {
 			return err
 		}
 	}
-	_ = d.root.Remove(d.at("")) // fails if a node that shares the directory has just added a chunk
+	_ = d.root.Remove(d.at("")) // fails if a marker is left, or a node that shares the directory has just added a chunk
 	return nil
 }
 
 // Discard deletes all chunks, whether or not a file holds them.
-func (d *Disk) Discard(context.Context) error { return d.root.RemoveAll(d.at("")) }
+func (d *Disk) Discard(ctx context.Context) error {
+	chunks, err := d.List(ctx)
+	if err != nil {
+		return err
+	}
+	return d.Retire(ctx, chunks, nil)
+}
 
 // Close closes the directory handle.
 func (d *Disk) Close() error { return d.root.Close() }

@@ -67,7 +67,7 @@ func (s *S3) proveEncryption(ctx context.Context) error {
 	const content = "test"
 	ctx = context.WithValue(ctx, conditionKey{}, nil) // the caller's condition is about another object
 	name, size := s.key(path.Join(s.cfg.Dir, unfinishedDir, "encryption-check")), int64(len(content))
-	info, err := s.uploadConfirmed(ctx, s.once, name, strings.NewReader(content), size, s.putOptions(name, size))
+	info, err := s.uploadConfirmed(ctx, s.once, name, strings.NewReader(content), size, s.putOptions(name))
 	if info.Key != "" {
 		_ = s.remove(ctx, s.once, name, info.VersionID) // a write-only key leaves it behind
 	}

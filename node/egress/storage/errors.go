@@ -114,6 +114,14 @@ var advice = map[string]string{
 	"XMinioStorageFull":                  "the store is full",
 }
 
+// permissions says what the actions of S3.call need, by their verb. It replaces the advice for AccessDenied.
+var permissions = map[string]string{
+	"abort":  "the s3:ListBucketMultipartUploads and s3:AbortMultipartUpload permissions",
+	"delete": "the s3:DeleteObject permission, and s3:DeleteObjectVersion in a versioned bucket",
+	"list":   "the s3:ListBucket permission",
+	"read":   "the s3:GetObject permission",
+}
+
 // nodeSettings adapts advice to the default bucket.
 var nodeSettings = strings.NewReplacer(
 	"s3.access_key", "the node's access key", "s3.secret", "the node's secret", "s3.session_token", "the node's session token",
@@ -131,7 +139,7 @@ func (e explainedError) Unwrap() error { return e.cause }
 
 // explain describes an error of the S3 client by its status and a well-known code. The caller chose the endpoint, which
 // may be any service that this node can reach, so nothing else of the response is shown.
-func (s *S3) explain(err error) error {
+func (s *S3) explain(action string, err error) error {
 	resp, answered := errors.AsType[minio.ErrorResponse](err)
 	if !answered {
 		_, local := errors.AsType[*fs.PathError](err)
@@ -146,7 +154,12 @@ func (s *S3) explain(err error) error {
 		return redact.ConnectionError(err)
 	}
 	hint := advice[resp.Code]
-	if resp.Code == "AccessDenied" && s.to.Tagging != "" {
+	verb, _, _ := strings.Cut(action, " ")
+	switch {
+	case resp.Code != "AccessDenied":
+	case permissions[verb] != "":
+		hint = "the access key needs " + permissions[verb]
+	case s.to.Tagging != "":
 		hint += ", and s3:PutObjectTagging for s3.tagging"
 	}
 	hint += s.encryption.advice(resp.Code)

@@ -42,12 +42,20 @@ func (f Directory) Walk(ctx context.Context, dir string, fn func(Stored)) error 
 // Walk is like Directory.Walk.
 func (s *S3) Walk(ctx context.Context, dir string, fn func(Stored)) error {
 	prefix := s.key(dir) + "/"
+	return s.walk(ctx, prefix, func(o Stored) {
+		o.Name = dir + "/" + strings.TrimPrefix(o.Name, prefix)
+		fn(o)
+	})
+}
+
+// walk names the objects by their keys.
+func (s *S3) walk(ctx context.Context, prefix string, fn func(Stored)) error {
 	return s.call(ctx, "list", func(ctx context.Context) error {
 		for o := range s.client.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: prefix, Recursive: true}) {
 			if o.Err != nil {
 				return o.Err
 			}
-			fn(Stored{dir + "/" + strings.TrimPrefix(o.Key, prefix), o.Size, o.LastModified})
+			fn(Stored{o.Key, o.Size, o.LastModified})
 		}
 		return ctx.Err()
 	})
@@ -116,10 +124,17 @@ func (s *S3) ReadAt(ctx context.Context, name string, p []byte, offset int64) er
 	return err
 }
 
-// Remove deletes an object if it exists. If the credentials may list versions, it deletes all of them, because a
-// versioned bucket would otherwise only hide the object.
+// Remove deletes an object if it exists, and the parts of its unfinished uploads.
 func (s *S3) Remove(ctx context.Context, name string) error {
-	key := s.key(name)
+	if err := s.removeVersions(ctx, s.key(name)); err != nil {
+		return err
+	}
+	return s.removeParts(ctx, s.key(name))
+}
+
+// removeVersions deletes all versions of an object if the credentials may list them, because a versioned bucket would
+// otherwise only hide it.
+func (s *S3) removeVersions(ctx context.Context, key string) error {
 	return s.call(ctx, "delete a file in", func(ctx context.Context) error {
 		versions, err := s.versions(ctx, key)
 		if err != nil && !isRefusal(err) {

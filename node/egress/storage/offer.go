@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -11,6 +12,14 @@ import (
 
 	"github.com/minio/minio-go/v7"
 )
+
+// Finish is like S3.Finish.
+func (c *Copied) Finish(ctx context.Context, name string, r io.ReaderAt, size int64) (Placed, error) {
+	if c.Shared() {
+		return c.S3.Finish(ctx, name, r, size)
+	}
+	return c.finish(ctx, c.disk, name, r, size)
+}
 
 // Offer stores a version of the file under its requested name, or returns ErrTaken. mayCreate allows it to create the
 // file although chunks may have been deleted. Without that, a file that its owner has deleted could return.
@@ -23,9 +32,8 @@ func (c *Copied) Offer(ctx context.Context, name string, r io.ReaderAt, v Versio
 		return c.Finish(ctx, name, r, v.Size)
 	}
 	v.Pending = true
-	o := &offer{
-		S3: c.S3, key: c.key(c.withSuffix(name)), content: r, version: v, mayCreate: mayCreate, conditional: true,
-	}
+	file := &fileUpload{s: c.S3, log: c.S3, key: c.key(c.withSuffix(name)), content: r, size: v.Size}
+	o := &offer{S3: c.S3, file: file, version: v, mayCreate: mayCreate, conditional: true}
 	c.disk.Announce() // so that this node concludes its marker if it crashes
 	err = c.retry(ctx, c.cfg.OnWait, func() error {
 		if err := c.announce(ctx); err != nil {
@@ -35,9 +43,9 @@ func (c *Copied) Offer(ctx context.Context, name string, r io.ReaderAt, v Versio
 	})
 	switch {
 	case err == nil:
-		c.removeParts(ctx, o.key, v.Size)
+		file.tidy(ctx)
 		_ = c.conclude(ctx, v) // otherwise Versions does it later
-		return Placed{c.Name(name), c.location(o.key)}, nil
+		return Placed{c.Name(name), c.location(file.key)}, nil
 	case !errors.Is(err, ErrUnavailable):
 		_ = c.remove(ctx, c.once, c.prefix+v.marker(), "")
 	}
@@ -47,8 +55,7 @@ func (c *Copied) Offer(ctx context.Context, name string, r io.ReaderAt, v Versio
 // offer is the state of a call of Offer.
 type offer struct {
 	*S3
-	key       string
-	content   io.ReaderAt
+	file      *fileUpload
 	version   Version
 	mayCreate bool
 	// conditional is cleared if the store rejects conditions. uploaded is set once an attempt may have written the
@@ -59,7 +66,7 @@ type offer struct {
 // attempt writes the marker before it reads the others, and a node that deletes chunks removes the markers before it
 // looks for new ones. So at least one of the two sees the other.
 func (o *offer) attempt(ctx context.Context) error {
-	current, err := o.stat(ctx, o.key)
+	current, err := o.stat(ctx, o.file.key)
 	if err != nil {
 		return err
 	}
@@ -78,19 +85,19 @@ func (o *offer) attempt(ctx context.Context) error {
 	if !m.allow(o.version, current, o.mayCreate) {
 		return ErrTaken
 	}
-	client, size := o.once, o.version.Size // without retries, so that each attempt starts with the checks above
-	if size > partBytes {
+	client := o.once // without retries, so that each attempt starts with the checks above
+	if o.file.size > partBytes {
 		client = o.client
 	}
-	err = o.conditionally(ctx, current, func(ctx context.Context) error {
-		_, err := o.write(ctx, client, o.key, io.NewSectionReader(o.content, 0, size), size)
+	if err := o.file.prepare(ctx); err != nil {
 		return err
-	})
+	}
+	err = o.conditionally(ctx, current, func(ctx context.Context) error { return o.file.attempt(ctx, client) })
 	if !errors.Is(err, errChanged) {
 		o.uploaded = true
 		return err
 	}
-	now, statErr := o.stat(ctx, o.key)
+	now, statErr := o.stat(ctx, o.file.key)
 	o.conditional = statErr != nil || now != current // some stores fail conditions that hold
 	return err
 }
@@ -191,23 +198,29 @@ func (s *S3) StoredSize(ctx context.Context, filename string) (int64, error) {
 	return o.size, err
 }
 
-// Retire deletes chunks that finished files hold. known is the result of Versions. If another version has appeared
-// since, Retire deletes nothing and returns ErrTaken. Afterwards, no version can replace the file.
+// Retire deletes chunks that finished files hold, and the parts of unfinished uploads. known is the result of Versions.
+// If another version has appeared since, Retire deletes nothing and returns ErrTaken. Afterwards, no version can replace
+// the file.
 func (c *Copied) Retire(ctx context.Context, chunks []string, known []Version) error {
 	if err := c.finishCopying(ctx); err != nil {
 		return err
 	}
 	shares, err := c.shares(ctx)
-	if err == nil && shares {
-		err = c.retire(ctx, chunks, known)
+	var parts error // does not keep the chunks
+	if err == nil && (shares || c.hasChunks.Load()) {
+		if err = c.seal(ctx, chunks, known); err == nil {
+			parts = c.abortNoted(ctx, c.S3)
+			err = c.deleteChunks(ctx, chunks, parts != nil)
+		}
 	}
 	if err != nil {
 		return err
 	}
-	return c.disk.Retire(ctx, chunks, nil)
+	return cmp.Or(parts, c.abortNoted(ctx, c.disk), c.disk.Retire(ctx, chunks, nil))
 }
 
-func (s *S3) retire(ctx context.Context, chunks []string, known []Version) error {
+// seal deletes the markers that allow another version, and returns ErrTaken if one has appeared.
+func (s *S3) seal(ctx context.Context, chunks []string, known []Version) error {
 	names := []string{openMarker}
 	if slices.Contains(chunks, legacyFirstChunk) {
 		names = append(names, legacyFirstChunk)
@@ -226,9 +239,16 @@ func (s *S3) retire(ctx context.Context, chunks []string, known []Version) error
 	case slices.ContainsFunc(m.versions, func(v Version) bool { return !slices.Contains(known, v) }):
 		return ErrTaken
 	}
+	return nil
+}
+
+// deleteChunks also deletes the markers, except for those of uploads if their parts remain.
+func (s *S3) deleteChunks(ctx context.Context, chunks []string, partsRemain bool) error {
 	doomed := make(map[string]bool)
 	for _, name := range chunks {
 		doomed[name] = true
 	}
-	return s.deleteIf(ctx, func(name string) bool { return doomed[name] || isMarker(name) })
+	return s.deleteIf(ctx, func(name string) bool {
+		return doomed[name] || isMarker(name) && !(partsRemain && isUploadMarker(name))
+	})
 }

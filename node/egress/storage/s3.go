@@ -16,6 +16,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -34,6 +35,8 @@ type Bucket struct {
 	Subdirectory string
 	// Dir is the directory of the final file. The chunks are stored in a subdirectory of it, under the name ID.
 	Dir, ID string
+	// HasChunks is set if the bucket is known to have received chunks. A refusal to list them then fails their deletion.
+	HasChunks bool
 	// Suffix is inserted before the file's extension if a recording has several files.
 	Suffix string
 	// Dial opens the connections to the S3 server.
@@ -67,6 +70,7 @@ type S3 struct {
 	isDefault  bool
 	updates    updates
 	encryption *encryption // nil leaves encryption to the bucket
+	hasChunks  atomic.Bool // see Bucket.HasChunks
 }
 
 const (
@@ -98,6 +102,7 @@ func OpenS3(cfg Bucket) (*S3, error) {
 	}
 	s := &S3{cfg: cfg, to: cfg.To, isDefault: isDefault}
 	s.prefix = s.key(path.Join(cfg.Dir, unfinishedDir, cfg.ID)) + "/"
+	s.hasChunks.Store(cfg.HasChunks)
 	var err error
 	if s.at, err = endpoint(s.to.Endpoint); err != nil {
 		return nil, err
@@ -158,21 +163,19 @@ func (s *S3) retry(ctx context.Context, onWait func(error), do func() error) err
 
 // write stores an object.
 func (s *S3) write(ctx context.Context, c *minio.Client, name string, r io.Reader, size int64) (version string, err error) {
-	info, err := s.put(ctx, c, name, r, size, s.putOptions(name, size))
+	info, err := s.put(ctx, c, name, r, size, s.putOptions(name))
 	return info.VersionID, err
 }
 
 // putOptions returns the options for storing an object. They include an MD5 checksum, which buckets with Object Lock
-// require.
-func (s *S3) putOptions(name string, size int64) minio.PutObjectOptions {
+// require. Only fileUpload uses multipart uploads, because their parts need a marker.
+func (s *S3) putOptions(name string) minio.PutObjectOptions {
 	o := minio.PutObjectOptions{
 		ContentType: contentType(path.Ext(name)), ContentDisposition: s.to.ContentDisposition, UserMetadata: s.to.Metadata, UserTags: s.tags, SendContentMd5: true,
+		DisableMultipart: true,
 	}
 	if path.Ext(name) == ".m3u8" {
 		o.CacheControl = "no-cache" // the playlist grows while viewers watch
-	}
-	if size > partBytes {
-		o.PartSize = uint64(max(partBytes, (size+maxParts-1)/maxParts))
 	}
 	return o
 }
@@ -282,6 +285,9 @@ func (s *S3) Put(ctx context.Context, name string, data []byte) error {
 
 func (s *S3) putChunk(ctx context.Context, name string, data []byte) error {
 	_, err := s.write(ctx, s.client, s.prefix+name, bytes.NewReader(data), int64(len(data)))
+	if err == nil {
+		s.hasChunks.Store(true)
+	}
 	return err
 }
 
@@ -329,23 +335,22 @@ func (s *S3) withSuffix(name string) string {
 // Finish writes a final file from size bytes of r, which it may read more than once. It replaces any object with the
 // same name, as LiveKit Egress does.
 func (s *S3) Finish(ctx context.Context, name string, r io.ReaderAt, size int64) (Placed, error) {
-	key := s.key(s.withSuffix(name))
+	return s.finish(ctx, s, name, r, size)
+}
+
+func (s *S3) finish(ctx context.Context, log uploadLog, name string, r io.ReaderAt, size int64) (Placed, error) {
+	u := &fileUpload{s: s, log: log, key: s.key(s.withSuffix(name)), content: r, size: size}
 	err := s.retry(ctx, s.cfg.OnWait, func() error {
-		_, err := s.write(ctx, s.client, key, io.NewSectionReader(r, 0, size), size)
-		return err
+		if err := u.prepare(ctx); err != nil {
+			return err
+		}
+		return u.attempt(ctx, s.client)
 	})
 	if err != nil {
 		return Placed{}, err
 	}
-	s.removeParts(ctx, key, size)
-	return Placed{s.Name(name), s.location(key)}, nil
-}
-
-// removeParts removes what a node that failed during a multipart upload has left.
-func (s *S3) removeParts(ctx context.Context, key string, size int64) {
-	if size > partBytes {
-		_ = s.once.RemoveIncompleteUpload(ctx, s.to.Bucket, key)
-	}
+	u.tidy(ctx)
+	return Placed{s.Name(name), s.location(u.key)}, nil
 }
 
 // location returns the URL of an object.
@@ -381,22 +386,29 @@ func contentType(extension string) string {
 	return mime.TypeByExtension(extension)
 }
 
-// Discard deletes all chunks and markers.
+// Discard deletes all chunks and markers, and the parts of unfinished uploads.
 func (s *S3) Discard(ctx context.Context) error {
-	return s.deleteIf(ctx, func(string) bool { return true })
+	parts := s.abortNoted(ctx, s)
+	return cmp.Or(s.deleteIf(ctx, func(name string) bool { return parts == nil || !isUploadMarker(name) }), parts)
+}
+
+// unlessUnused drops the error of a listing if the bucket has no chunks. Credentials that cannot list store none; see
+// Check.
+func (s *S3) unlessUnused(err error) error {
+	if errorCode(err) == "NoSuchBucket" || (isPermanent(err) || isRefusal(err)) && !s.hasChunks.Load() {
+		return nil
+	}
+	return err
 }
 
 // deleteIf deletes chunks and markers, with all of their versions. It does not wait for an unavailable bucket.
 func (s *S3) deleteIf(ctx context.Context, doomed func(name string) bool) error {
 	all, err := s.chunks(ctx, s.client, "", true)
-	if err != nil { // some servers and credentials cannot list versions
+	if isRefusal(err) { // some servers and credentials cannot list versions
 		all, err = s.chunks(ctx, s.client, "", false)
 	}
-	if isPermanent(err) {
-		return nil // credentials that cannot list were never used to store chunks; see Check
-	}
 	if err != nil {
-		return err
+		return s.unlessUnused(err)
 	}
 	var failed error
 	for _, c := range all {

@@ -19,6 +19,12 @@
 //   - Deletion is conditional: Retire deletes the chunks that it is given, unless a new marker has appeared.
 //
 // The markers need a store that lists an object once it has acknowledged it.
+//
+// # Unfinished uploads
+//
+// The parts of a multipart upload stay in the bucket if its node crashes, and no listing of objects shows them. So each
+// such upload has a marker until it ends (uploads.go), and a deletion fails until it has aborted the marked uploads.
+// Credentials that cannot abort an upload therefore only cause an error if one was interrupted.
 package storage
 
 import (

@@ -147,5 +147,5 @@ func (s *S3) call(ctx context.Context, action string, do func(context.Context) e
 	if cause := context.Cause(ctx); isFinal(cause) {
 		err = cause
 	}
-	return fmt.Errorf("cannot %s bucket %s: %w", action, s.to.Bucket, s.explain(err))
+	return fmt.Errorf("cannot %s bucket %s: %w", action, s.to.Bucket, s.explain(action, err))
 }

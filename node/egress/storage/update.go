@@ -119,7 +119,7 @@ func (s *S3) Update(ctx context.Context, name string, change func(current []byte
 		if conditional {
 			ctx = ifUnchanged(ctx, object{exists: !current.missing, etag: current.etag})
 		}
-		o := s.putOptions(name, int64(len(data)))
+		o := s.putOptions(name)
 		// The client must not retry by itself: each attempt has to start with a read.
 		info, err := s.put(ctx, s.once, name, bytes.NewReader(data), int64(len(data)), o)
 		if conditional && isRefusal(err) {
