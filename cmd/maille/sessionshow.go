@@ -71,7 +71,9 @@ func printSessionFacts(w io.Writer, s *sessionspb.Session) {
 		steps = append(steps, fmt.Sprintf("%s %dms", step.Name, step.DurationMs))
 	}
 	fact("join steps", steps...)
-	fact("join failure", s.JoinFailure)
+	if s.Totals.GetSampledMs() > 0 { // otherwise the verdict describes it
+		fact("join failure", s.JoinFailure)
+	}
 	fact("resumes", fmt.Sprint(s.Resumes))
 	for _, e := range s.Events {
 		fact("event", timeOfDay(e.TimeMs)+" "+e.Name, e.Detail)

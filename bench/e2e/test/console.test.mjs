@@ -156,7 +156,7 @@ test("a timeline has one row for each participant, the worst first, and names th
   const shown = text(historyView(sessions, sessions.state.route));
   for (const part of [
     "history of brest cannot be read", "turned off on nice", "Participants|4|Poor or failed|2",
-    "cleo|lyon|✕ Failed|UDP blocked|bob|paris, lyon|■ Poor|Speaker's uplink: ada|ada|paris|● Good|dan|lyon|○ Not rated",
+    "cleo|lyon|✕ Failed|No direct UDP|bob|paris, lyon|■ Poor|Speaker's uplink: ada|ada|paris|● Good|dan|lyon|○ Not rated",
   ]) assert.ok(shown.includes(part), `no "${part}" in ${shown}`);
 });
 

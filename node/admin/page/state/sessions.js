@@ -12,7 +12,7 @@ export const GRADES = { UNRATED: "○ Not rated", GOOD: "● Good", FAIR: "▲ F
 /** @type {Record<string, string>} */
 const CAUSES = {
   UNKNOWN: "Unknown cause", UPLINK: "Own uplink", DOWNLINK: "Own downlink", SPEAKER_UPLINK: "Speaker's uplink",
-  REGION_LINK: "Link between regions", NODE_OVERLOAD: "Overloaded node", UDP_BLOCKED: "UDP blocked",
+  REGION_LINK: "Link between regions", NODE_OVERLOAD: "Overloaded node", UDP_BLOCKED: "No direct UDP",
   JOIN_REFUSED: "Join refused",
 };
 

@@ -65,7 +65,7 @@ function summary(s) {
         joined(", ", joined(" ", c.browser, c.browser_version), joined(" ", c.os, c.os_version), c.device, c.network),
       "SDK": joined(" ", c.sdk, c.version),
       "Resumes": number(s.resumes),
-      "Join failure": s.join_failure,
+      "Join failure": gradeOf(s) === "FAILED" ? undefined : s.join_failure, // the verdict describes a failed session
       "Leave reason": s.leave_reason,
       "Session ID": s.sid,
       "Trace ID": s.trace_id,

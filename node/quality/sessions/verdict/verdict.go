@@ -27,7 +27,8 @@ const (
 	poorMs, poorShare = 60_000, 10
 )
 
-// Of returns the verdict on a session, from its join, its transport, its totals and its findings.
+// Of returns the verdict on a session, from its join, its transport, its totals and its findings. Its text states only
+// what the nodes observed, because a client that lacks CPU can look like one with a bad or filtered network.
 func Of(s *sessionspb.Session) *sessionspb.Verdict {
 	t := s.GetTotals()
 	v := &sessionspb.Verdict{PoorMs: t.GetPoorMs(), TotalMs: t.GetSampledMs()}
@@ -38,9 +39,9 @@ func Of(s *sessionspb.Session) *sessionspb.Verdict {
 	}
 	f := mainFinding(s.Findings)
 	if f == nil || !noticeable(t) {
-		v.Text = "The connection was good."
+		v.Text = "No lasting packet loss or delay was measured."
 		if v.TotalMs == 0 {
-			v.Text = "The session is too short to be rated."
+			v.Text = "The session has no measurements."
 		}
 	} else {
 		if v.Quality = sessionspb.Quality_FAIR; Poor(t) {
@@ -75,17 +76,21 @@ func Poor(t *sessionspb.Totals) bool {
 
 // detours explains the values of Session.Transport other than direct UDP.
 var detours = map[string]string{
-	"tcp":  "UDP was blocked, so media used TCP.",
-	"turn": "Direct UDP was blocked or disabled, so media used the TURN relay.",
+	"tcp":  "Media used TCP instead of UDP.",
+	"turn": "Media used the TURN relay instead of a direct path.",
 }
 
 func failedJoin(s *sessionspb.Session) (sessionspb.Cause, string) {
 	switch s.JoinFailure {
 	case NoICE:
-		return sessionspb.Cause_UDP_BLOCKED, fmt.Sprintf("Media never connected: UDP to node %s was blocked, and neither TCP nor TURN got through.", s.Node)
+		return sessionspb.Cause_UDP_BLOCKED, fmt.Sprintf("Media never connected: no ICE check from the client reached node %s.", s.Node)
 	case livekit.DisconnectReason_JOIN_FAILURE.String(): // the protocol has no more specific reason
-		return sessionspb.Cause_JOIN_REFUSED, "The join was refused: the room was full or closing, or too many clients were connecting."
-	case LeftEarly, NoSDP, NoDTLS:
+		return sessionspb.Cause_JOIN_REFUSED, "The join was refused without a specific reason. Check whether the room was full, and the node's log."
+	case LeftEarly: // also if a host or the node has ended the session
+		return sessionspb.Cause_UNKNOWN, "The session ended before its media connected."
+	case NoSDP:
+		return sessionspb.Cause_UNKNOWN, "The session ended before the SDP exchange completed."
+	case NoDTLS:
 		return sessionspb.Cause_UNKNOWN, "The join failed: " + s.JoinFailure + "."
 	}
 	return sessionspb.Cause_JOIN_REFUSED, "The join was refused: " + s.JoinFailure + "."
@@ -112,15 +117,15 @@ func mainFinding(findings []*sessionspb.Finding) (main *sessionspb.Finding) {
 func subject(f *sessionspb.Finding) string {
 	switch f.Cause {
 	case sessionspb.Cause_UPLINK:
-		return "This participant's uplink degraded the call"
+		return "Media from this participant arrived degraded"
 	case sessionspb.Cause_DOWNLINK:
-		return "This participant's downlink degraded the call"
+		return "Media to this participant was degraded"
 	case sessionspb.Cause_SPEAKER_UPLINK:
-		return "The uplink of " + cmp.Or(f.Culprit, "another participant") + " degraded what this participant received"
+		return "This participant received degraded media from " + cmp.Or(f.Culprit, "another participant")
 	case sessionspb.Cause_REGION_LINK:
-		return "The link from " + cmp.Or(f.Culprit, "another node") + " degraded the call"
+		return "The link from " + cmp.Or(f.Culprit, "another node") + " was degraded"
 	case sessionspb.Cause_NODE_OVERLOAD:
-		return "Node " + cmp.Or(f.Culprit, "(unknown)") + " was overloaded"
+		return "Node " + cmp.Or(f.Culprit, "(unknown)") + " stalled or shed load"
 	}
 	return "An unknown cause degraded the call"
 }
@@ -145,7 +150,7 @@ func evidence(f *sessionspb.Finding) string {
 	switch f.Cause {
 	case sessionspb.Cause_UPLINK:
 		out.addShare(rawLoss, s.UpLossPermille, "packet loss")
-		out.add(s.UpCongestedPercent >= congestion.fair, "congestion at %d kbit/s", s.UpKbps)
+		out.add(s.UpCongestedPercent >= congestion.fair, "delayed packets at %d kbit/s", s.UpKbps)
 		out.addShare(rawLoss, s.DownLossPermille, "packet loss on the downlink too")
 	case sessionspb.Cause_DOWNLINK:
 		out.addShare(rawLoss, s.DownLossPermille, "packet loss")
@@ -153,9 +158,9 @@ func evidence(f *sessionspb.Finding) string {
 		out.addShare(rawLoss, s.UpLossPermille, "packet loss on the uplink too")
 	case sessionspb.Cause_SPEAKER_UPLINK:
 		out.addShare(rawLoss, s.SpeakerLossPermille, "packet loss")
-		out.add(s.SpeakerCongestedPercent >= congestion.fair, "congestion")
+		out.add(s.SpeakerCongestedPercent >= congestion.fair, "delayed packets")
 	case sessionspb.Cause_REGION_LINK:
-		out.add(s.LinkDown, "the link or the node behind it was down")
+		out.add(s.LinkDown, "no response from the other node")
 		out.addShare(finalLoss, s.LinkLossPermille, "packet loss after repair")
 		out.addShare(linkRepairs, s.LinkRepairedPermille, "of packets retransmitted")
 		out.addShare(linkShedding, s.LinkShedPermille, "of packets dropped for lack of bandwidth")

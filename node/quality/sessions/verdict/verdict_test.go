@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"regexp"
 	"testing"
 
 	roompb "maille/proto/room"
@@ -73,47 +74,82 @@ func TestOf(t *testing.T) {
 		session    *pb.Session
 		want, text string
 	}{
-		{&pb.Session{}, "GOOD NONE ", "The session is too short to be rated."},
-		{session("udp", finding(pb.Cause_UPLINK, "", 5, nil)), "GOOD NONE ", "The connection was good."},
+		{&pb.Session{}, "GOOD NONE ", "The session has no measurements."},
+		{session("udp", finding(pb.Cause_UPLINK, "", 5, nil)), "GOOD NONE ", "No lasting packet loss or delay was measured."},
 		{
 			session("udp", finding(pb.Cause_UNKNOWN, "", 25, nil), finding(pb.Cause_UPLINK, "", 20, &pb.Sample{UpLossPermille: 304, DownLossPermille: 280})),
-			"POOR UPLINK bob", "This participant's uplink degraded the call for 20 s of 5 min: 30% packet loss, 28% packet loss on the downlink too.",
+			"POOR UPLINK bob", "Media from this participant arrived degraded for 20 s of 5 min: 30% packet loss, 28% packet loss on the downlink too.",
 		},
 		{
 			session("udp", finding(pb.Cause_DOWNLINK, "", 10, &pb.Sample{DownLimited: true, EstimateKbps: 200})),
-			"FAIR DOWNLINK bob", "This participant's downlink degraded the call for 10 s of 5 min: video limited to 200 kbit/s.",
+			"FAIR DOWNLINK bob", "Media to this participant was degraded for 10 s of 5 min: video limited to 200 kbit/s.",
 		},
 		{
 			session("tcp", finding(pb.Cause_SPEAKER_UPLINK, "ada", 40, &pb.Sample{SpeakerLossPermille: 200})),
-			"POOR SPEAKER_UPLINK ada", "The uplink of ada degraded what this participant received for 40 s of 5 min: 20% packet loss.",
+			"POOR SPEAKER_UPLINK ada", "This participant received degraded media from ada for 40 s of 5 min: 20% packet loss.",
 		},
 		{
 			session("udp", finding(pb.Cause_SPEAKER_UPLINK, "", 40, nil)),
-			"POOR SPEAKER_UPLINK ", "The uplink of another participant degraded what this participant received for 40 s of 5 min.",
+			"POOR SPEAKER_UPLINK ", "This participant received degraded media from another participant for 40 s of 5 min.",
 		},
 		{
 			session("udp", finding(pb.Cause_REGION_LINK, "paris to lyon", 40, &pb.Sample{LinkLossPermille: 60})),
-			"POOR REGION_LINK paris to lyon", "The link from paris to lyon degraded the call for 40 s of 5 min: 6% packet loss after repair.",
+			"POOR REGION_LINK paris to lyon", "The link from paris to lyon was degraded for 40 s of 5 min: 6% packet loss after repair.",
 		},
 		{
 			session("udp", finding(pb.Cause_NODE_OVERLOAD, "lyon", 180, &pb.Sample{NodeShedLevel: 5})),
-			"POOR NODE_OVERLOAD lyon", "Node lyon was overloaded for 3 min of 5 min: video reduced to shed level 5.",
+			"POOR NODE_OVERLOAD lyon", "Node lyon stalled or shed load for 3 min of 5 min: video reduced to shed level 5.",
 		},
 		{
 			session("udp", finding(pb.Cause_UNKNOWN, "", 40, &pb.Sample{RttMs: 700})),
 			"POOR UNKNOWN ", "An unknown cause degraded the call for 40 s of 5 min: an RTT of 700 ms.",
 		},
-		{session("tcp"), "GOOD UDP_BLOCKED bob", "UDP was blocked, so media used TCP. The connection was good."},
+		{session("tcp"), "GOOD UDP_BLOCKED bob", "Media used TCP instead of UDP. No lasting packet loss or delay was measured."},
 		{
 			&pb.Session{Identity: "bob", Node: "lyon", JoinFailure: NoICE},
-			"POOR UDP_BLOCKED ", "Media never connected: UDP to node lyon was blocked, and neither TCP nor TURN got through.",
+			"POOR UDP_BLOCKED ", "Media never connected: no ICE check from the client reached node lyon.",
 		},
-		{&pb.Session{JoinFailure: LeftEarly}, "POOR UNKNOWN ", "The join failed: the client left before its media connected."},
+		{&pb.Session{JoinFailure: LeftEarly}, "POOR UNKNOWN ", "The session ended before its media connected."},
+		{&pb.Session{JoinFailure: NoSDP}, "POOR UNKNOWN ", "The session ended before the SDP exchange completed."},
+		{&pb.Session{JoinFailure: NoDTLS}, "POOR UNKNOWN ", "The join failed: ICE checks arrived, but the DTLS handshake did not complete."},
 		{&pb.Session{JoinFailure: "no such room"}, "POOR JOIN_REFUSED ", "The join was refused: no such room."},
 	} {
 		v := Of(tt.session)
 		if got := v.Quality.String() + " " + v.Cause.String() + " " + v.Culprit; got != tt.want || v.Text != tt.text {
 			t.Errorf("got  %s: %s\nwant %s: %s", got, v.Text, tt.want, tt.text)
+		}
+	}
+}
+
+// In each of these sessions the network is healthy and the client has not left, which a node cannot see.
+func TestVerdictStatesOnlyObservations(t *testing.T) {
+	guess := regexp.MustCompile(`block|disabled|firewall|congest|link degraded|client left|client did not|overloaded|was good|too short`)
+	measured := func(transport string, sample *pb.Sample) *pb.Session {
+		Rate(sample, Upstream{Node: "lyon"})
+		s := &pb.Session{Transport: transport, Totals: &pb.Totals{SampledMs: 60_000}}
+		if sample.Quality != pb.Quality_GOOD {
+			s.Totals.PoorMs = 60_000
+			s.Findings = []*pb.Finding{{Cause: sample.Cause, Culprit: sample.Culprit, PoorMs: 60_000, Worst: sample}}
+		}
+		return s
+	}
+	for name, tt := range map[string]struct {
+		session *pb.Session
+		code    pb.Cause
+	}{
+		"starved browser sends no ICE check":  {&pb.Session{Node: "lyon", JoinFailure: NoICE}, pb.Cause_UDP_BLOCKED},
+		"starved browser settles for TCP":     {measured("tcp", &pb.Sample{}), pb.Cause_UDP_BLOCKED},
+		"starved browser settles for TURN":    {measured("turn", &pb.Sample{RttMs: 900}), pb.Cause_UDP_BLOCKED},
+		"starved browser sends late":          {measured("udp", &pb.Sample{UpCongestedPercent: 80}), pb.Cause_UPLINK},
+		"starved browser acknowledges late":   {measured("udp", &pb.Sample{DownLimited: true, EstimateKbps: 200}), pb.Cause_DOWNLINK},
+		"starved browser encodes few frames":  {measured("udp", &pb.Sample{}), pb.Cause_NONE},
+		"starved browser is still connecting": {&pb.Session{Live: true}, pb.Cause_NONE},
+		"host removes a connecting client":    {&pb.Session{JoinFailure: LeftEarly, LeaveReason: "PARTICIPANT_REMOVED"}, pb.Cause_UNKNOWN},
+		"room is deleted before the answer":   {&pb.Session{JoinFailure: NoSDP, LeaveReason: "ROOM_DELETED"}, pb.Cause_UNKNOWN},
+		"hypervisor pauses a node that idles": {measured("udp", &pb.Sample{NodeStallMs: 900}), pb.Cause_NODE_OVERLOAD},
+	} {
+		if v := Of(tt.session); v.Cause != tt.code || guess.MatchString(v.Text) {
+			t.Errorf("%s: %v: %s", name, v.Cause, v.Text)
 		}
 	}
 }
