@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -16,7 +17,11 @@ import (
 // configFlags adds a flag for every setting that is not a secret.
 func configFlags(fs *pflag.FlagSet) {
 	for _, f := range config.Fields() {
-		if f.Flag() != "" {
+		switch {
+		case f.Flag() == "":
+		case f.IsList():
+			fs.Var(new(repeated), f.Flag(), f.Doc)
+		default:
 			fs.String(f.Flag(), "", f.Doc)
 		}
 	}
@@ -32,9 +37,13 @@ func applyFlags(cfg *config.Config, fs *pflag.FlagSet, except ...string) (err er
 		return nil
 	}
 	fs.Visit(func(f *pflag.Flag) {
-		if isSettingFlag(f.Name) && !slices.Contains(except, f.Name) {
-			err = errors.Join(err, cfg.SetFlag(f.Name, f.Value.String()))
+		if !isSettingFlag(f.Name) || slices.Contains(except, f.Name) {
+			return
 		}
+		if values, ok := f.Value.(*repeated); ok && len(*values) > 1 && f.Name != "bind" {
+			err = errors.Join(err, fmt.Errorf("--%s is given %d times; give it once, with commas between the values", f.Name, len(*values)))
+		}
+		err = errors.Join(err, cfg.SetFlag(f.Name, f.Value.String()))
 	})
 	return err
 }
@@ -71,7 +80,7 @@ func takeDevValue(fs *pflag.FlagSet, args []string) []string {
 	return slices.Delete(slices.Clone(args), i, i+1)
 }
 
-// repeated is a string flag that remembers every value, because LiveKit's --bind can be repeated.
+// repeated is a string flag that remembers every value. Only LiveKit's --bind may be repeated.
 type repeated []string
 
 func (r *repeated) Set(s string) error { *r = append(*r, s); return nil }

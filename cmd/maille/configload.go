@@ -27,6 +27,7 @@ type settings struct {
 	config.Config
 	notes      []migrate.Note
 	translated bool // from LiveKit's format
+	redis      migrate.Redis
 }
 
 // loadConfig returns the validated configuration of the node on this machine.
@@ -41,15 +42,7 @@ func loadConfig(file string, flags *pflag.FlagSet) (config.Config, error) {
 // readSettings reads the file, the environment and the flags, which may be nil.
 func readSettings(file string, flags *pflag.FlagSet) (settings, error) {
 	in := liveKitInput(flags)
-	var notes []migrate.Note
-	if named := in.Env[config.FileEnv]; file == "" && named != "" {
-		// Releases before v0.3.0 ignored the variable, so it must not change a node that starts without it.
-		if cfg, err := readNative(migrate.File{}, flags); err == nil && cfg.Validate() == nil {
-			notes = append(notes, migrate.Note{Outcome: migrate.Attention, Subject: config.FileEnv, Text: "ignored, because the other variables and flags are a complete configuration; use -c to read the file"})
-		} else {
-			file = named
-		}
-	}
+	file = cmp.Or(file, in.Env[config.FileEnv])
 	// The container image passes installedConfig by default, also to those who configure it with LiveKit's variables.
 	if _, err := os.Stat(file); file == installedConfig && errors.Is(err, fs.ErrNotExist) && len(migrate.Variables(in.Env)) > 0 {
 		file = ""
@@ -62,9 +55,7 @@ func readSettings(file string, flags *pflag.FlagSet) (settings, error) {
 		}
 		in.Files = []migrate.File{f}
 	}
-	s, err := readEither(f, in, flags)
-	s.notes = append(s.notes, notes...)
-	return s, err
+	return readEither(f, in, flags)
 }
 
 // readEither decides on the format and reads it.
@@ -78,7 +69,7 @@ func readEither(f migrate.File, in migrate.Input, flags *pflag.FlagSet) (setting
 			err = fmt.Errorf("%s configures one of LiveKit's services, which are built into the node; merge it with the server's file:  maille config import livekit.yaml %[1]s", f.Path)
 		}
 		return s, err
-	case format == migrate.Either && err != nil && f.Path != "":
+	case format == migrate.Either && err != nil && f.Path != "" && !errors.Is(err, config.ErrDropped):
 		// The keys are common to both formats, but a value may be spelled as only LiveKit allows.
 		if s, _, err := translate(in, flags); err == nil {
 			return s, nil
@@ -147,7 +138,7 @@ func withLiveKitFlags(cfg config.Config, in migrate.Input) (settings, error) {
 // translate reads LiveKit's configuration, and applies our variables and flags on top of it.
 func translate(in migrate.Input, flags *pflag.FlagSet) (s settings, services []string, err error) {
 	r, err := migrate.Translate(in)
-	s = settings{Config: r.Config, notes: r.Notes, translated: true}
+	s = settings{Config: r.Config, notes: r.Notes, translated: true, redis: r.Redis}
 	if err != nil {
 		return s, r.Services, fmt.Errorf("cannot use LiveKit's configuration (see: maille help migrate):\n%w", err)
 	}

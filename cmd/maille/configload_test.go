@@ -71,7 +71,9 @@ func TestChoiceOfFormat(t *testing.T) {
 		"mixed":                    {file: "name: a\nturn: {enabled: true}", want: "(turn.enabled) cannot be mixed", never: "did you mean"},
 		"a service's file":         {file: "sip_port: 1\nredis: {db: 1}", want: "maille config import"},
 		"MAILLE_CONFIG":            {env: []string{"MAILLE_CONFIG=/nowhere"}, want: "/nowhere: no such file"},
-		"MAILLE_CONFIG as before":  {args: "--dev", env: append([]string{"MAILLE_CONFIG=/nowhere"}, complete...), want: "name: a"},
+		"MAILLE_CONFIG and others": {args: "--dev", env: append([]string{"MAILLE_CONFIG=/nowhere"}, complete...), want: "/nowhere: no such file"},
+		"indented setting":         {file: "keys:\n  app: " + longSecret + "\n  log_level: debug", want: "remove the indentation"},
+		"repeated list flag":       {file: "name: a", args: "--seeds a:1 --seeds b:1", want: "--seeds is given 2 times"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, kv := range c.env {

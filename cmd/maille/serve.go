@@ -48,7 +48,13 @@ seconds and stops it.`,
 			if err != nil {
 				return err
 			}
-			s.log(telemetry.NewLogger(os.Stderr, new(slog.LevelVar))) // log_level must not hide the report
+			log := telemetry.NewLogger(os.Stderr, new(slog.LevelVar)) // log_level must not hide the report
+			s.log(log)
+			release, err := claimRedis(cmd.Context(), s.redis, cfg, log)
+			if err != nil {
+				return err
+			}
+			defer release()
 			err = serve(cmd.Context(), cmd.OutOrStdout(), cfg, configLoader(cfg, file, cmd.Flags()))
 			if usesService(file) { // root has tried the node by hand
 				err = errors.Join(err, keepOwner(cfg.DataDir))
@@ -56,7 +62,7 @@ seconds and stops it.`,
 			return err
 		},
 	}
-	cmd.Flags().StringVarP(&file, "config", "c", "", "configuration file (YAML), maille's or LiveKit's; the default is $"+config.FileEnv+", unless variables and flags are a complete mesh configuration")
+	cmd.Flags().StringVarP(&file, "config", "c", "", "configuration file (YAML), maille's or LiveKit's; the default is $"+config.FileEnv)
 	configFlags(cmd.Flags())
 	liveKitFlags(cmd.Flags())
 	return cmd

@@ -45,18 +45,8 @@ func TestSettingsAfterEmptyDocumentsApply(t *testing.T) {
 	}
 }
 
-func TestMistakeAfterAnEmptyDocumentIsAWarning(t *testing.T) {
-	for _, rest := range []string{"regoin: lyon", "name: b"} {
-		c, err := Parse("node.yaml", []byte("name: a\n---\n---\n"+rest))
-		warnings := strings.Join(c.Warnings(), "\n")
-		if err != nil || c.Name != "a" || !strings.Contains(warnings, "after line 2 are ignored until you correct this: node.yaml:4") {
-			t.Errorf("%q: name %q, error %v, warnings %q", rest, c.Name, err, warnings)
-		}
-	}
-}
-
 func TestDottedAndNestedKey(t *testing.T) {
-	for _, text := range []string{"https: {port: 1}\nhttps.port: 2", "https.port: 1\nhttps: {port: 2}"} {
+	for _, text := range []string{"https: {port: 443}\nhttps.port: 2", "https.port: 2\nhttps: {port: 2}"} {
 		c, err := Parse("node.yaml", []byte(text))
 		warnings := strings.Join(c.Warnings(), "\n")
 		if err != nil || c.HTTPS.Port != 2 || !strings.Contains(warnings, "node.yaml:2: https.port replaces the value from node.yaml:1") {

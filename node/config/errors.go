@@ -16,7 +16,12 @@ type Error struct {
 	Text string
 	// Line is the offending line of the file, with secrets removed. It may be empty.
 	Line string
+
+	cause error // nil, or ErrDropped
 }
+
+// Unwrap returns ErrDropped if the problem is that a setting would be ignored.
+func (e *Error) Unwrap() error { return e.cause }
 
 // invisible lists blank and zero-width characters. They typically come from text pasted from web pages and word
 // processors.

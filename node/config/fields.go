@@ -39,6 +39,15 @@ func (f Field) Flag() string {
 	return strings.NewReplacer(".", "-", "_", "-").Replace(f.Key)
 }
 
+// IsList reports whether the field's flag and variable take comma-separated values.
+func (f Field) IsList() bool {
+	switch f.ptr(new(Config)).(type) {
+	case *[]string, listSetter:
+		return true
+	}
+	return false
+}
+
 // Fields lists every setting in the order of the sample file.
 func Fields() []Field { return fields }
 

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 	"unicode"
-
-	"github.com/goccy/go-yaml/ast"
 )
 
 // This file warns of settings that are valid YAML, but do not mean what their author intended. They are neither refused
@@ -83,22 +81,4 @@ func (c Config) listWarnings() (out []string) {
 		warn(f.Key, "an entry of "+f.Key+" has a semicolon or a line break; if it is several values, "+correction)
 	}
 	return out
-}
-
-// hashValue matches a value that starts with "#". Unlike a comment, it has no space after it, and is one word.
-var hashValue = regexp.MustCompile(`^[^#]*:\s+(#[^\s#]\S*)\s*(#.*)?$`)
-
-// warnOfHash checks a setting that has no value.
-func (p *fileParser) warnOfHash(f Field, key ast.Node) {
-	match := hashValue.FindStringSubmatch(p.line(line(key), false))
-	if match == nil {
-		return
-	}
-	value := match[1]
-	if f.Secret {
-		value = "#..."
-	}
-	p.c.fileWarnings = append(p.c.fileWarnings,
-		fmt.Sprintf("%s: %s is not set, because # starts a comment; write %s: %q",
-			p.at(line(key)), f.Key, key.GetToken().Value, value))
 }

@@ -20,16 +20,13 @@ func TestMisreadSettingsNameTheirCorrection(t *testing.T) {
 		oidc + "allowed_domains:\r\n      - a.fr, *.b.fr\r\n":    domains,
 		oidc + "member_domains: [ann@a.fr]":                      "email=ADDRESS",
 		oidc + "creator_claims: role=a; role=b":                  `creator_claims: ["role=a", "role=b"]`,
-		oidc + "client_secret: #hunter2":                         `client_secret: "#..."`,
 		"scopes:\n  - name: a\n    meetings_for: a.fr; b.fr":     `meetings_for: ["a.fr", "b.fr"]`,
 		"webhook:\n  urls: https://u:hunter2@a.fr; https://b.fr": "with commas",
-		color + "#006a4e":                    `color: "#006a4e"`,
-		color + "#006a4e # green\r\n":        `color: "#006a4e"`,
-		color + `"#006a4e"`:                  "",
-		color + "# none yet":                 "",
-		color + "#not chosen yet":            "",
-		oidc + "allowed_domains: a.fr,@b.fr": "",
-		oidc + "allowed_claims: [team=A B]":  "",
+		color + `"#006a4e"`:                                      "",
+		color + "# none yet":                                     "",
+		color + "#not chosen yet":                                "",
+		oidc + "allowed_domains: a.fr,@b.fr":                     "",
+		oidc + "allowed_claims: [team=A B]":                      "",
 	} {
 		c, err := Parse("maille.yaml", []byte(text))
 		if err != nil {

@@ -99,7 +99,7 @@ func (c *Config) Set(key, origin string, value any) error {
 }
 
 func setYAML(p any, text []byte) error {
-	file, err := parser.ParseBytes(text, 0)
+	file, err := parser.Parse(tokenize(string(text)), 0)
 	if err != nil || len(file.Docs) != 1 || file.Docs[0].Body == nil {
 		return errors.New("must be a YAML map or list, as in the configuration file")
 	}

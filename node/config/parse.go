@@ -66,43 +66,31 @@ func blameInvisible(file, text string, err error) error {
 // crlfComment matches a comment that ends in CRLF, which the YAML lexer would count as two lines.
 var crlfComment = regexp.MustCompile(`(#.*)\r\n`)
 
-// withoutEmptyDocuments leaves out comments, and every run of two or more "---", after which the parser would ignore the
-// rest of the file. firstLine is that of the first run, or 0.
-func withoutEmptyDocuments(tokens token.Tokens) (kept token.Tokens, firstLine int) {
+// tokenize leaves out comments, and every run of two or more "---", after which the parser would ignore the rest of the
+// text.
+func tokenize(text string) (kept token.Tokens) {
+	tokens := lexer.Tokenize(crlfComment.ReplaceAllString(text, "$1\n"))
 	tokens = slices.DeleteFunc(tokens, func(t *token.Token) bool { return t.Type == token.CommentType })
 	separator := func(i int) bool { return i >= 0 && i < len(tokens) && tokens[i].Type == token.DocumentHeaderType }
 	for i, t := range tokens {
-		if separator(i) && (separator(i-1) || separator(i+1)) {
-			firstLine = cmp.Or(firstLine, t.Position.Line)
-		} else {
+		if !separator(i) || !separator(i-1) && !separator(i+1) {
 			kept = append(kept, t)
 		}
 	}
-	return kept, firstLine
+	return kept
 }
 
 func parseText(file, text string) (Config, error) {
-	source := crlfComment.ReplaceAllString(text, "$1\n")
-	tokens, emptyAt := withoutEmptyDocuments(lexer.Tokenize(source))
-	c, whole := parseTokens(file, text, tokens)
-	if whole == nil || emptyAt == 0 {
-		return c, whole
-	}
-	// Releases before v1.1.0 start with such a file, so a mistake in the part that they ignore must not stop an
-	// upgrade.
-	c, err := parseTokens(file, text, lexer.Tokenize(source))
-	c.fileWarnings = append(c.fileWarnings, fmt.Sprintf("%s: all settings after line %d are ignored until you correct this: %v", file, emptyAt, whole))
-	return c, err
-}
-
-func parseTokens(file, text string, tokens token.Tokens) (Config, error) {
 	p := &fileParser{file: file, lines: strings.Split(text, "\n"), c: Default(), seen: make(map[string]int)}
 	p.c.origin = make(map[string]string)
-	f, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey())
+	f, err := parser.Parse(tokenize(text), 0, parser.AllowDuplicateMapKey())
 	if err != nil {
 		e := &Error{Origin: p.file, Text: "invalid YAML: " + err.Error()}
 		if y, ok := errors.AsType[yaml.Error](err); ok {
 			e.Text = "invalid YAML: " + y.GetMessage()
+			if strings.HasSuffix(e.Text, "not allowed in this context") {
+				e.Text += "; indent the settings of one section alike"
+			}
 			if t := y.GetToken(); t != nil && t.Position != nil {
 				e.Origin, e.Line = p.at(t.Position.Line), p.line(t.Position.Line, true)
 			}
@@ -111,7 +99,7 @@ func parseTokens(file, text string, tokens token.Tokens) (Config, error) {
 	}
 	bodies := 0
 	for _, doc := range f.Docs {
-		if doc.Body == nil || doc.Body.Type() == ast.NullType || doc.Body.Type() == ast.CommentType {
+		if isNull(doc.Body) || doc.Body.Type() == ast.DirectiveType {
 			continue
 		}
 		if bodies++; bodies > 1 {
@@ -204,19 +192,15 @@ func (p *fileParser) mapping(prefix, written string, n ast.Node) {
 		switch {
 		case !known && !section:
 			p.fail(kv.Key, true, fmt.Sprintf("unknown key %q%s", key, didYouMean(key, keysUnder(prefix))))
-		case kv.Value == nil || kv.Value.Type() == ast.NullType:
-			if known { // a key without a value keeps its default
-				p.warnOfHash(f, kv.Key)
-			}
+		case known && p.hides(f, prefix, kv):
+		case isNull(kv.Value): // a key without a value keeps its default
 		case section:
 			p.mapping(key+".", spelling+":", kv.Value)
 		case p.seen[spelling] != 0:
 			p.fail(kv.Key, true, fmt.Sprintf("%s is already set in line %d; remove one of the two", key, p.seen[spelling]))
 		default:
 			p.seen[spelling] = line(kv.Key)
-			if earlier := p.c.origin[key]; earlier != "" { // both dotted and nested
-				p.c.fileWarnings = append(p.c.fileWarnings, fmt.Sprintf("%s: %s replaces the value from %s; remove one of the two", p.at(line(kv.Key)), key, earlier))
-			}
+			p.checkReplaced(f, kv)
 			if again := repeatedKey(kv.Value); again != nil {
 				p.fail(again, true, fmt.Sprintf("%s contains this key twice; remove one of the two", key))
 				continue

@@ -43,7 +43,8 @@ A node reads its settings from four sources. Each overrides the ones before it:
 2. The YAML file passed with ´-c´, which can also be [LiveKit's](migrate.md).
    A key such as ´ports.signal´ is written as ´signal´ in the ´ports´ section. In maille's own format, unknown keys, YAML anchors
    and aliases are rejected, and relative paths are resolved against the directory of the file, unless they only exist relative to the
-   working directory.
+   working directory. A node also refuses a file in which a setting would be ignored, such as one in a second YAML document, one
+   that is set twice, or an unquoted value that starts with ´#´.
 3. Environment variables. A variable is ´MAILLE_´ and the key in upper case, with underscores for dots:
    ´MAILLE_PORTS_ICE_TCP´ sets ´ports.ice_tcp´. Lists of strings are comma-separated.
    Maps and lists of maps are inline YAML, as in
@@ -71,7 +72,7 @@ const referenceEnd = `
 
 | Variable | Purpose |
 |---|---|
-| ´` + FileEnv + `´ | The file for ´maille serve´ without ´-c´. It is ignored if the other variables and the flags are a complete configuration, including ´gossip_keys´. |
+| ´` + FileEnv + `´ | The file for ´maille serve´ without ´-c´. |
 | ´LIVEKIT_*´ | The variables of LiveKit's server. See [Migrate from LiveKit](migrate.md#switch-a-container). |
 | ´` + JoinEnv + `´ | The join token for ´maille node join´. See [Add nodes](mesh.md#add-nodes). |
 | ´` + AdminTokenEnv + `´ | The token that commands send to the admin port. Nodes ignore it. See [Admin access](operate.md#admin-access). |

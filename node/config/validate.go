@@ -234,6 +234,9 @@ func (c Config) Warnings() []string {
 	if w := c.Record.S3.credentialsWarning(); w != "" {
 		out = append(out, w)
 	}
+	if transport, _, _ := c.Audit.Collector(); transport == "udp" {
+		out = append(out, "audit.forward: UDP has no acknowledgements, so the node cannot resend or report lost lines; use tls:// or tcp://")
+	}
 	return out
 }
 

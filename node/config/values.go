@@ -146,7 +146,7 @@ func setFields(n ast.Node, prefix string, into map[string]any) error {
 		if !known {
 			return fmt.Errorf("has an unknown key %q%s", prefix+key, didYouMean(key, slices.Sorted(maps.Keys(into))))
 		}
-		if value == nil || value.Type() == ast.NullType {
+		if isNull(value) {
 			return nil
 		}
 		if nested, ok := p.(map[string]any); ok {

@@ -166,7 +166,7 @@ var operationRules = []rule{
 		in("redis", `address username password db use_tls? tls.enabled? tls.insecure? tls.server_name tls.ca_cert_file
 			tls.client_cert_file tls.client_key_file sentinel_master_name sentinel_username sentinel_password
 			sentinel_addresses[] cluster_addresses[] dial_timeout read_timeout write_timeout max_redirects pool_timeout
-			pool_size`), Unnecessary, "nodes keep their state themselves", (*translation).redis,
+			pool_size`), Unnecessary, "nodes keep their state themselves, and only use Redis to refuse a second server", (*translation).redis,
 	},
 	{
 		in("node_selector", "kind sort_by algorithm cpu_load_limit sysload_limit regions[]"), Unnecessary,

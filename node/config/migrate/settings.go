@@ -167,12 +167,3 @@ func (t *translation) ingressURLs() {
 		t.note(Attention, "must now lead to /w on the signalling port, and no longer to LiveKit's ingress service", whip)
 	}
 }
-
-func (t *translation) redis() {
-	if slices.ContainsFunc([]string{"redis.address", "redis.sentinel_addresses", "redis.cluster_addresses"}, func(key string) bool { return t.has(key) && !t.isZero(key) }) {
-		t.Notes = append(t.Notes, Note{
-			Attention, "redis",
-			"several nodes with this configuration do not form a cluster, and would split rooms between them. Run one, or join the others to it. Ingresses, SIP trunks and dispatch rules in Redis are not copied. See:  maille help migrate",
-		})
-	}
-}

@@ -51,6 +51,8 @@ type Result struct {
 	Notes []Note
 	// Services names the files that are for LiveKit's egress, SIP or ingress service.
 	Services []string
+	// Redis has no native equivalent; see package soleserver.
+	Redis Redis
 }
 
 // translation is the state of one call of Translate.
