@@ -10,9 +10,10 @@ import (
 	"errors"
 	"log/slog"
 	"net"
-	"strconv"
 	"sync"
 	"time"
+
+	"github.com/gomodule/redigo/redis"
 
 	"maille/node/config/migrate"
 	"maille/node/util/pause"
@@ -84,25 +85,24 @@ func (cfg Config) hold(ctx context.Context, err error) {
 }
 
 // take acquires or renews the key.
-func (cfg Config) take(c *connection) error {
-	ms := strconv.FormatInt(lease.Milliseconds(), 10)
-	if reply, err := c.do("SET", key, cfg.ID, "NX", "PX", ms); err != nil || len(reply) > 0 {
+func (cfg Config) take(c redis.Conn) error {
+	if reply, err := c.Do("SET", key, cfg.ID, "NX", "PX", lease.Milliseconds()); err != nil || reply != nil {
 		return err
 	}
-	return cfg.ifHeld(c, "PEXPIRE", key, ms)
+	return cfg.ifHeld(c, "PEXPIRE", key, lease.Milliseconds())
 }
 
-func (cfg Config) give(c *connection) error { return cfg.ifHeld(c, "DEL", key) }
+func (cfg Config) give(c redis.Conn) error { return cfg.ifHeld(c, "DEL", key) }
 
 // ifHeld sends a command unless another server holds the key.
-func (cfg Config) ifHeld(c *connection, command ...string) error {
-	holder, err := c.do("GET", key)
-	if err != nil {
+func (cfg Config) ifHeld(c redis.Conn, command string, args ...any) error {
+	switch holder, err := redis.String(c.Do("GET", key)); {
+	case err == redis.ErrNil:
+	case err != nil:
 		return err
-	}
-	if len(holder) > 0 && holder[0] != cfg.ID {
+	case holder != cfg.ID:
 		return ErrTaken
 	}
-	_, err = c.do(command...)
+	_, err := c.Do(command, args...)
 	return err
 }

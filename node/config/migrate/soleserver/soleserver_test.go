@@ -1,7 +1,6 @@
 package soleserver
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -16,26 +15,28 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/gomodule/redigo/redis"
+
 	"maille/node/config/migrate"
 )
 
-// redis is a server with one key at data:1. other:1 is another member of its cluster, and its sentinel.
-type redis struct {
+// fakeRedis is a server with one key at data:1. other:1 is another member of its cluster, and its sentinel.
+type fakeRedis struct {
 	mu      sync.Mutex // guards the fields below
 	value   string
 	expires time.Time
 }
 
-func (r *redis) dial(_ context.Context, _, address string) (net.Conn, error) {
+func (r *fakeRedis) dial(_ context.Context, _, address string) (net.Conn, error) {
 	if address != "data:1" && address != "other:1" {
 		return nil, syscall.ECONNREFUSED
 	}
 	client, server := net.Pipe()
 	go func() {
 		defer server.Close()
-		in, authenticated := &connection{io.Discard, bufio.NewReader(server)}, false
+		in, authenticated := redis.NewConn(server, 0, 0), false
 		for {
-			command, err := in.do() // a command has the format of a reply
+			command, err := redis.Strings(in.Receive()) // a command has the format of a reply
 			if err != nil {
 				return
 			}
@@ -46,7 +47,7 @@ func (r *redis) dial(_ context.Context, _, address string) (net.Conn, error) {
 	return client, nil
 }
 
-func (r *redis) answer(address string, authenticated bool, command []string) string {
+func (r *fakeRedis) answer(address string, authenticated bool, command []string) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if time.Now().After(r.expires) {
@@ -77,7 +78,7 @@ func (r *redis) answer(address string, authenticated bool, command []string) str
 }
 
 // start claims the key for a server with the given redis section.
-func (r *redis) start(t *testing.T, section, id string) (release func(), err error) {
+func (r *fakeRedis) start(t *testing.T, section, id string) (release func(), err error) {
 	t.Helper()
 	result, err := migrate.Translate(migrate.Input{Files: []migrate.File{{Path: "livekit.yaml", Text: []byte("redis: {" + section + "}")}}})
 	if err != nil {
@@ -93,7 +94,7 @@ func TestSecondServerIsRefused(t *testing.T) {
 		"password: secret, sentinel_master_name: a, sentinel_addresses: ['down:1', 'other:1']",
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			r := &redis{value: "crashed", expires: time.Now().Add(lease - time.Second)}
+			r := &fakeRedis{value: "crashed", expires: time.Now().Add(lease - time.Second)}
 			release, err := r.start(t, section, "first")
 			if err != nil {
 				t.Fatalf("%s: after another server's crash: %v", section, err)
@@ -119,7 +120,7 @@ func TestServerStartsWithoutDelay(t *testing.T) {
 		"with a bad password": "password: old, address: 'data:1'",
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			r, started := &redis{value: "first", expires: time.Now().Add(lease)}, time.Now()
+			r, started := &fakeRedis{value: "first", expires: time.Now().Add(lease)}, time.Now()
 			release, err := r.start(t, section, "first")
 			if err != nil || time.Since(started) > 0 {
 				t.Fatalf("%s: after %v: %v", name, time.Since(started), err)
@@ -127,16 +128,4 @@ func TestServerStartsWithoutDelay(t *testing.T) {
 			release()
 		})
 	}
-}
-
-func FuzzReply(f *testing.F) {
-	for _, reply := range []string{"+OK\r\n", "*2\r\n$1\r\na\r\n:1\r\n", "-\r\n", "\n", "*255\r\n*-1\r\n"} {
-		f.Add(reply)
-	}
-	f.Fuzz(func(t *testing.T, reply string) {
-		c := &connection{io.Discard, bufio.NewReader(strings.NewReader(reply))}
-		if values, _ := c.do("GET"); len(values) > strings.Count(reply, "\n") {
-			t.Errorf("%q has the values %q", reply, values)
-		}
-	})
 }
