@@ -89,7 +89,7 @@ func (e *Endpoint) Close() { e.HTTP.CloseIdleConnections() }
 
 // Post sends body and decodes the JSON response. It appends path to the URL, unless the URL already ends with it.
 func (e *Endpoint) Post(ctx context.Context, path, contentType string, body []byte, response any) error {
-	resp, err := e.send(ctx, path, contentType, body)
+	resp, err := e.send(ctx, path, contentType, body, true)
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func (e *Endpoint) Post(ctx context.Context, path, contentType string, body []by
 }
 
 // send returns a response with the status 200, whose body the caller must close.
-func (e *Endpoint) send(ctx context.Context, path, contentType string, body []byte) (*http.Response, error) {
+func (e *Endpoint) send(ctx context.Context, path, contentType string, body []byte, reuse bool) (*http.Response, error) {
 	u := e.URL
 	if !strings.HasSuffix(u.Path, path) {
 		u = u.JoinPath(path)
@@ -114,6 +114,7 @@ func (e *Endpoint) send(ctx context.Context, path, contentType string, body []by
 	if err != nil {
 		return nil, redact.Error(err)
 	}
+	req.Close = !reuse
 	req.Header.Set("Content-Type", contentType)
 	if e.Key != "" {
 		req.Header.Set("Authorization", "Bearer "+e.Key)

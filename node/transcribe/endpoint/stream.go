@@ -23,7 +23,8 @@ var ErrCut = errors.New("the server closed the connection in the middle of its a
 // A response that is one JSON object, from a server that does not stream, counts as one event.
 // An error event is returned as a StatusError. The data is only valid during the call.
 func (e *Endpoint) Stream(ctx context.Context, path string, body []byte, receive func(data []byte) error) error {
-	resp, err := e.send(ctx, path, "application/json", body)
+	// llama.cpp closes the connection after a stream without saying so, which would fail the next request.
+	resp, err := e.send(ctx, path, "application/json", body, false)
 	if err != nil {
 		return err
 	}

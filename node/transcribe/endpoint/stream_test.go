@@ -3,10 +3,40 @@ package endpoint
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"encoding/json"
+	"io"
+	"net"
+	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
+
+	"maille/node/transcribe/endpoint/endpointtest"
 )
+
+func TestServerThatClosesAfterEachStream(t *testing.T) {
+	var connections, requests atomic.Int32
+	dial := endpointtest.Serve(t, func(w http.ResponseWriter, _ *http.Request) {
+		if requests.Add(1) > connections.Load() {
+			panic(http.ErrAbortHandler)
+		}
+		io.WriteString(w, "{}")
+	})
+	e, err := New("http://chat.test", "", func(ctx context.Context, network, address string) (net.Conn, error) {
+		connections.Add(1)
+		return dial(ctx, network, address)
+	}, "", "http")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close()
+	for range 2 {
+		if err := e.Stream(t.Context(), "/chat", []byte("{}"), func([]byte) error { return nil }); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
 
 func FuzzAnswer(f *testing.F) {
 	f.Add([]byte(":\n\ndata: {\"choices\":[]}\r\n\r\ndata: [DONE]"))
