@@ -3,6 +3,7 @@
 //
 //	go run ./bench/realminutes -corpus public_meetings/data 4b926f22:62-122    # minutes 62 to 122
 //	go run ./bench/realminutes -url http://127.0.0.1:8081/v1 ID-transcript.json
+//	go run ./bench/realminutes -sentences bench/realminutes/testdata/blind-1.json
 //
 // Without -url it runs the model of `maille minutes install` as a node does, so use an idle machine.
 //
@@ -16,6 +17,12 @@
 //     839e9202, ddf1b004, b7872272, 70f6b388, 2130e27a, 78ea37f9, 5860bd59 and d7ac991e.
 //   - Set aside: 4b926f22:62-122, 81540075:40-60 and abad12ab:63-84, which are general meetings.
 //   - Never opened, for a blind check: e2ac01ec and 74172c3a.
+//
+// # Sentences
+//
+// With -sentences it only runs the two checks of an outcome, and scores them. Each file in testdata has 60 short
+// exchanges in French and English. A language model wrote and labelled them without seeing package cues, so they are
+// model-labelled. The checks were tuned on tuning.json only.
 //
 // # Scoring
 //
@@ -31,6 +38,7 @@ import (
 	"fmt"
 	"log"
 	"log/slog"
+	"os"
 	"time"
 
 	"maille/node/config"
@@ -47,20 +55,22 @@ func main() {
 	flag.StringVar(&m.ModelDir, "model", localmodel.Product.DefaultDir(), "directory of the installed model")
 	flag.StringVar(&m.URL, "url", "", "a chat server, instead of the installed model")
 	flag.BoolVar(&m.Guided, "guided", false, "guide the model of -url")
+	sentences := flag.Bool("sentences", false, "the arguments are files of labelled sentences")
 	flag.Parse()
 	for _, name := range flag.Args() {
-		lines, err := load(*corpus, name)
-		if err == nil {
-			err = write(context.Background(), c, name, lines)
-		}
+		err := withClient(context.Background(), c, func(ctx context.Context, client *minutes.Client) error {
+			if *sentences {
+				return scoreExamples(ctx, os.Stdout, client, name)
+			}
+			return write(ctx, client, *corpus, name)
+		})
 		if err != nil {
 			log.Fatalf("%s: %v", name, err)
 		}
 	}
 }
 
-func write(ctx context.Context, c config.Config, name string, lines []minutes.Line) error {
-	started := time.Now()
+func withClient(ctx context.Context, c config.Config, use func(context.Context, *minutes.Client) error) error {
 	chat, err := transcribe.OpenChat(ctx, c, nil, slog.Default())
 	if err != nil {
 		return err
@@ -68,7 +78,7 @@ func write(ctx context.Context, c config.Config, name string, lines []minutes.Li
 	defer chat.Close()
 	chat.Failed = func(err error) { log.Print(chat.Explain(err)) }
 	chat.Progress = func(p minutes.Progress) {
-		if p.Waiting {
+		if p.Waiting && p.Parts > 0 {
 			log.Printf("%s: part %d of %d", p.Stage, p.Part, p.Parts)
 		}
 	}
@@ -77,9 +87,18 @@ func write(ctx context.Context, c config.Config, name string, lines []minutes.Li
 		return err
 	}
 	defer client.Close()
+	return chat.Explain(use(ctx, client))
+}
+
+func write(ctx context.Context, client *minutes.Client, corpus, name string) error {
+	lines, err := load(corpus, name)
+	if err != nil {
+		return err
+	}
+	started := time.Now()
 	m, err := client.Write(ctx, "", lines)
 	if err != nil {
-		return chat.Explain(err)
+		return err
 	}
 	took := time.Since(started).Round(time.Second)
 	fmt.Printf("%s\nWritten in %s.\n\n", m.Layout(document.Meeting{Title: name}).Markdown(), took)

@@ -1,7 +1,9 @@
 // Package cues finds the sentences in which a meeting takes a decision or assigns a task, by their wording: "la
 // résolution est adoptée", "I'll take care of it". It knows French and English.
 //
-// The patterns favour precision. A decision that nobody puts into such words is not found.
+// Finding a decision and stating its outcome are separate steps. A result verb locates a decision (results.go), but its
+// outcome is only stated if the whole sentence is an announcement that nobody contradicts (moments.go). A decision
+// that nobody puts into words is not found.
 package cues
 
 import (
@@ -38,9 +40,13 @@ func (k Kind) IsTask() bool { return k >= Promise }
 type Language struct {
 	// hypothetical matches what precedes a result that is only a condition or a description, as in "if it is adopted".
 	hypothetical *regexp.Regexp
-	// The patterns for a result or a promise do not apply to a question.
-	rejected, adopted, promise               *regexp.Regexp
-	consent, closed, vote, request, reversal *regexp.Regexp
+	// forms are the ways to announce a result. The first that matches a clause applies.
+	forms []form
+	grammar
+	// A promise is never a question.
+	promise, request *regexp.Regexp
+	// consent and objection are questions for everybody's agreement, to which "yes" and "no" mean opposite things.
+	consent, objection, closed, vote *regexp.Regexp
 	// heading announces an item of the agenda. It alone applies to the text as it was written.
 	heading *regexp.Regexp
 	// frequent lists common function words, which Detect counts to identify the language.
@@ -76,23 +82,27 @@ func anyOf(patterns ...string) *regexp.Regexp {
 	return regexp.MustCompile(`\b(?:` + strings.Join(patterns, "|") + `)(?: |$)`)
 }
 
+func wordsOf(text string) string {
+	return strings.ReplaceAll(strings.Join(grounding.Keys(text), " "), "œ", "oe")
+}
+
+func isQuestion(sentence string) bool {
+	return strings.HasSuffix(strings.TrimRight(sentence, " !"), "?")
+}
+
 func normalise(sentence string) (text string, question bool) {
-	text, question = strings.Join(grounding.Keys(sentence), " "), strings.HasSuffix(strings.TrimSpace(sentence), "?")
+	text, question = wordsOf(sentence), isQuestion(sentence)
 	if question {
 		text += " ?"
 	}
 	return text, question
 }
 
-// Decision returns what a sentence says about a decision.
-func (l *Language) Decision(sentence string) Kind {
-	text, question := normalise(sentence)
+// call returns how a sentence asks for a decision, or ends a vote.
+func (l *Language) call(sentence string) Kind {
+	text, _ := normalise(sentence)
 	switch {
-	case !question && l.asserts(l.rejected, text):
-		return Rejected
-	case !question && (l.asserts(l.adopted, text) || l.asserts(l.reversal, text)):
-		return Adopted
-	case l.asserts(l.consent, text):
+	case l.asserts(l.consent, text), l.asserts(l.objection, text):
 		return Consent
 	case l.asserts(l.closed, text):
 		return Closed
@@ -105,7 +115,7 @@ func (l *Language) Decision(sentence string) Kind {
 // CutAfterVote separates a vote from the next item, if the transcript has no full stop between them.
 func (l *Language) CutAfterVote(sentence string) (vote, next string) {
 	for _, at := range l.heading.FindAllStringIndex(sentence, -1) {
-		if l.Decision(sentence[:at[0]]) != None {
+		if len(l.Decisions([]string{sentence[:at[0]]}, []string{""})) > 0 {
 			return strings.TrimSpace(sentence[:at[0]]), strings.TrimSpace(sentence[at[0]:])
 		}
 	}
@@ -124,15 +134,17 @@ func (l *Language) Task(sentence string) Kind {
 	return None
 }
 
-// Reverses reports whether a sentence cancels an earlier decision.
-func (l *Language) Reverses(sentence string) bool {
-	text, _ := normalise(sentence)
-	return l.asserts(l.reversal, text)
+func (l *Language) asserts(pattern *regexp.Regexp, text string) bool {
+	return l.find(pattern, text) != nil
 }
 
-func (l *Language) asserts(pattern *regexp.Regexp, text string) bool {
+// find returns the first match that is not hypothetical, or nil.
+func (l *Language) find(pattern *regexp.Regexp, text string) []int {
 	const contextSize = 60 // bytes, which hold the words that hypothetical looks at
-	return slices.ContainsFunc(pattern.FindAllStringIndex(text, -1), func(at []int) bool {
-		return !l.hypothetical.MatchString(text[max(at[0]-contextSize, 0):at[0]])
-	})
+	for _, at := range pattern.FindAllStringIndex(text, -1) {
+		if !l.hypothetical.MatchString(text[max(at[0]-contextSize, 0):at[0]]) {
+			return at
+		}
+	}
+	return nil
 }

@@ -2,22 +2,42 @@ package cues
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
 
+// read takes sentences that "|" separates, in English after "en:". One that starts with "-" is by a second speaker.
+func read(meeting string) (l *Language, sentences, speakers []string) {
+	l = french
+	if text, found := strings.CutPrefix(meeting, "en:"); found {
+		l, meeting = english, text
+	}
+	for s := range strings.SplitSeq(meeting, "|") {
+		s, other := strings.CutPrefix(s, "-")
+		sentences, speakers = append(sentences, s), append(speakers, fmt.Sprint(other))
+	}
+	return l, sentences, speakers
+}
+
 func TestSentences(t *testing.T) {
-	for want, sentences := range map[Kind][]string{
+	for want, meetings := range map[Kind][]string{
 		Adopted: {
 			"La délibération est donc adoptée.", "Adopté à l'unanimité, merci.", "Résolution 12 approuvée.",
 			"Très bien, à l'unanimité.", "Bon, c'est décidé, on y va.", "Elle est élue par douze voix.",
-			"en:The motion is carried.", "en:OK, let's go with the gym.",
+			"Pas d'opposition, le vœu est adopté.", "Je déclare la motion adoptée.", "Le conseil autorise la vente.",
+			"La résolution est adoptée à quatre-vingts pour cent.", "Le budget est adopté.|-Je ne suis pas d'accord.",
+			"en:The motion is carried.", "en:OK, let's go with the gym.", "en:The ayes have it.",
+			"en:Hearing no objections, the minutes are approved as amended.",
 		},
 		Rejected: {
 			"L'amendement est rejeté.", "Le budget n'est pas adopté.", "La proposition n'est donc pas retenue.",
-			"en:The motion fails.", "en:The amendment is not carried.",
+			"L'amendement n° 3 est rejeté.", "en:The motion fails.", "en:The amendment is not carried.",
 		},
-		Consent: {"Pas d'objection ?", "Tout le monde est d'accord ?", "en:Hearing no objections, we continue."},
+		Consent: {
+			"Pas d'objection ?|-Non.", "Tout le monde est d'accord ?|-Oui.", "Pas d'objection ?|Très bien.",
+			"en:Hearing no objections, we continue.", "en:Any objections?|-None.",
+		},
 		Closed:  {"Le scrutin est clos."},
 		Vote:    {"Qui est contre ?", "Y a-t-il des abstentions ?", "en:All those in favour?"},
 		Promise: {"Je m'en occupe.", "Je vous enverrai le plan.", "Je réserve la salle demain.", "en:I'll send it."},
@@ -32,21 +52,62 @@ func TestSentences(t *testing.T) {
 			"en:If the motion is carried, we start.", "en:It is carried out by our staff.", "en:I'll explain that.",
 		},
 	} {
-		for _, s := range sentences {
-			language := french
-			if text, found := strings.CutPrefix(s, "en:"); found {
-				language, s = english, text
-			}
-			if got := max(language.Decision(s), language.Task(s)); got != want {
-				t.Errorf("%q: got kind %d, want %d", s, got, want)
+		for _, meeting := range meetings {
+			l, sentences, speakers := read(meeting)
+			got := append(l.Decisions(sentences, speakers), l.Tasks(sentences, speakers)...)
+			stated := want >= Consent && !want.IsTask()
+			if len(got) != min(int(want), 1) || want != None && (got[0].Kind != want || got[0].Stated != stated) {
+				t.Errorf("%q: got %+v, want kind %d", meeting, got, want)
 			}
 		}
 	}
 }
 
+func TestFoundButNotStated(t *testing.T) {
+	for class, meetings := range map[string][]string{
+		"negation":   {"Aucun amendement n'est adopté.", "en:Neither motion is adopted."},
+		"complement": {"Le budget est adopté en mars.", "Le texte est rejeté par le Sénat.", "en:It is approved in June."},
+		"setting":    {"Au Sénat, le texte est adopté.", "en:Last year, the budget is approved."},
+		"subject":    {"Le chien est adopté.", "Une motion est adoptée à la majorité.", "en:The road is adopted."},
+		"report":     {"Il dit que le budget est adopté.", "« Le budget est adopté. »", "Le plan est adopté, selon lui."},
+		"condition": {
+			"Le budget est adopté, si le préfet signe.", "en:The plan is approved, unless the bank objects.",
+			"Hier, l'amendement est rejeté et la motion est adoptée.",
+		},
+		"object":     {"Le conseil décide de ne pas vendre.", "Le conseil décide de rejeter la demande."},
+		"retraction": {"La motion est adoptée.|Pardon, je lis mal.", "La motion est adoptée.|Elle est rejetée."},
+		"no assent": {
+			"Tout le monde est d'accord ?", "Tout le monde est d'accord ?|-Non.", "Pas d'objection ?|-Si, moi.",
+			"Tout le monde est d'accord ?|-Oui.|-Pas moi.", "en:Any objections?|-Yes.", "en:We're all agreed.|-I object.",
+		},
+	} {
+		for _, meeting := range meetings {
+			l, sentences, speakers := read(meeting)
+			got := l.Decisions(sentences, speakers)
+			if len(got) == 0 || slices.ContainsFunc(got, func(m Moment) bool { return m.Stated }) {
+				t.Errorf("%s: %q gives %+v", class, meeting, got)
+			}
+		}
+	}
+}
+
+// span is a Moment without its wording.
+type span struct {
+	kind        Kind
+	first, last int
+	reverses    bool
+}
+
+func spansOf(moments []Moment) (spans []span) {
+	for _, m := range moments {
+		spans = append(spans, span{m.Kind, m.First, m.Last, m.Reverses})
+	}
+	return spans
+}
+
 func TestDecisions(t *testing.T) {
 	debate := strings.Repeat("mot ", 100)
-	for meeting, want := range map[string][]Moment{
+	for meeting, want := range map[string][]span{
 		"Qui est pour ?|Trois.|Qui s'abstient ?|Elle est rejetée.|Merci.": {{Rejected, 0, 3, false}},
 		"On annule la décision.|D'accord ?|Adopté.":                       {{Adopted, 0, 2, true}},
 		"Qui est contre ?|" + debate + "|Elle est adoptée.":               {{Adopted, 2, 2, false}},
@@ -54,6 +115,7 @@ func TestDecisions(t *testing.T) {
 		"Elle est adoptée.|Les comptes.|Qui est contre ?|Elle est adoptée.": {
 			{Adopted, 0, 0, false}, {Adopted, 2, 3, false},
 		},
+		"La motion est adoptée et le budget est adopté.": {{Adopted, 0, 0, false}, {Adopted, 0, 0, false}},
 		// The chair announces no results.
 		"Contre ?|Abstentions ?|Deuxième résolution : les comptes.|Abstention.|On passe au budget.|Il est adopté.": {
 			{Vote, 1, 1, false}, {Vote, 3, 3, false}, {Adopted, 5, 5, false},
@@ -63,7 +125,8 @@ func TestDecisions(t *testing.T) {
 			{Closed, 0, 0, false}, {Adopted, 2, 3, false},
 		},
 	} {
-		if got := french.Decisions(strings.Split(meeting, "|")); fmt.Sprint(got) != fmt.Sprint(want) {
+		l, sentences, speakers := read(meeting)
+		if got := spansOf(l.Decisions(sentences, speakers)); !slices.Equal(got, want) {
 			t.Errorf("%.80s: got %v, want %v", meeting, got, want)
 		}
 	}
@@ -71,8 +134,8 @@ func TestDecisions(t *testing.T) {
 
 func TestTasksOfTwoSpeakersStayApart(t *testing.T) {
 	sentences := []string{"Je m'en charge.", "Je commande le papier demain.", "Et je réserve la salle demain."}
-	got := french.Tasks(sentences, []string{"A", "A", "B"})
-	if want := []Moment{{Promise, 0, 1, false}, {Promise, 2, 2, false}}; fmt.Sprint(got) != fmt.Sprint(want) {
+	got := spansOf(french.Tasks(sentences, []string{"A", "A", "B"}))
+	if want := []span{{Promise, 0, 1, false}, {Promise, 2, 2, false}}; fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

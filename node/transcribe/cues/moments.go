@@ -1,14 +1,21 @@
 package cues
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Moment is a run of sentences with one decision or task.
 type Moment struct {
 	Kind Kind
 	// First and Last are indexes of sentences.
 	First, Last int
+	// Stated means that the wording announces Kind as this meeting's result, now. Otherwise Kind is only a guess.
+	Stated bool
 	// Reverses means that it cancels an earlier decision.
 	Reverses bool
+	// Clause quotes the result, or else the last call for one. For a reversal, it is the whole sentence.
+	Clause string
 }
 
 // These distances are in words between two sentences.
@@ -20,6 +27,9 @@ const (
 	// interruptionDistance is about three minutes. A chair who calls a vote can be interrupted, and call it again.
 	interruptionDistance = 400
 )
+
+// ReplySentences is how many sentences after a decision can still contradict it.
+const ReplySentences = 3
 
 // positions has the number of words before each sentence, and before the end.
 type positions []int
@@ -34,26 +44,29 @@ func positionsOf(sentences []string) positions {
 
 func (p positions) between(earlier, later int) int { return p[later] - p[earlier+1] }
 
-// Decisions returns the decisions of a meeting in order. They do not overlap.
-func (l *Language) Decisions(sentences []string) (moments []Moment) {
+// Decisions returns the decisions of a meeting in order. Only the results of one sentence overlap. speakers has the
+// speaker of each sentence.
+func (l *Language) Decisions(sentences, speakers []string) (moments []Moment) {
 	p := positionsOf(sentences)
 	var runs []Moment
 	// A chair need not announce results, so the next item ends a vote too. announced has an element for each run.
 	var announced []bool
-	newItem := true
+	newItem, lastBallot := true, -1
 	for i, s := range sentences {
-		kind := l.Decision(s)
-		newItem = newItem || kind < Adopted && l.heading.MatchString(" "+s)
-		if kind == None {
-			continue
+		if l.ballot.MatchString(wordsOf(s)) || l.call(s) != None {
+			lastBallot = i
 		}
-		next := Moment{Kind: kind, First: i, Last: i, Reverses: l.Reverses(s)}
-		if newItem || !runs[len(runs)-1].continuesWith(next, p) {
-			runs, announced, newItem = append(runs, next), append(announced, newItem), false
-			continue
+		steps := l.stepsOf(sentences[i:], speakers[i:], lastBallot >= 0 && p.between(lastBallot, i) <= ballotDistance)
+		isResult := func(r result) bool { return r.Kind >= Adopted }
+		newItem = newItem || !slices.ContainsFunc(steps, isResult) && l.heading.MatchString(" "+s)
+		for _, next := range steps {
+			next.First, next.Last = i, i
+			if newItem || !runs[len(runs)-1].continuesWith(next, p) {
+				runs, announced, newItem = append(runs, next.Moment), append(announced, newItem), false
+			} else {
+				runs[len(runs)-1].extend(next.Moment)
+			}
 		}
-		last := &runs[len(runs)-1]
-		last.Kind, last.Last, last.Reverses = max(last.Kind, kind), i, last.Reverses || next.Reverses
 	}
 	for i, m := range runs {
 		end := len(sentences)
@@ -72,16 +85,78 @@ func (l *Language) Decisions(sentences []string) (moments []Moment) {
 	return moments
 }
 
-func (m Moment) continuesWith(next Moment, p positions) bool {
+// stepsOf returns the results of the first sentence, or else its call for one. The other sentences follow it.
+func (l *Language) stepsOf(sentences, speakers []string, afterBallot bool) []result {
+	steps := l.resultsOf(sentences[0], afterBallot)
+	if len(steps) == 0 {
+		kind := l.call(sentences[0])
+		if kind == None {
+			return nil
+		}
+		stated := kind == Consent && len(sentences) > 1 && l.assents(sentences[0], sentences[1])
+		steps = []result{{Moment: Moment{Kind: kind, Stated: stated, Clause: sentences[0]}}}
+	}
+	for i, step := range steps {
+		steps[i].Stated = step.Stated && !l.contradicted(step.Kind, sentences, speakers)
+	}
+	return steps
+}
+
+// assents reports whether the answer to a question for consent gives it. Silence in a transcript does not.
+func (l *Language) assents(question, answer string) bool {
+	asked, _ := normalise(question)
+	if isQuestion(answer) || l.distance.MatchString(asked) {
+		return false
+	}
+	if l.asserts(l.objection, asked) {
+		return l.nobody.MatchString(wordsOf(answer))
+	}
+	return l.assent.MatchString(wordsOf(answer)) && !l.dissent.MatchString(wordsOf(answer))
+}
+
+// contradicted reports whether the sentences after the first retract its result. A vote stands although somebody
+// disagrees, but consent does not.
+func (l *Language) contradicted(kind Kind, sentences, speakers []string) bool {
+	for i := 1; i < min(len(sentences), 1+ReplySentences); i++ {
+		asked, _ := normalise(sentences[i-1])
+		if l.asserts(l.objection, asked) && l.nobody.MatchString(wordsOf(sentences[i])) {
+			continue
+		}
+		if i == 1 && l.retracts(sentences[i]) {
+			return true
+		}
+		if kind == Consent && speakers[i] != speakers[0] && l.dissent.MatchString(wordsOf(sentences[i])) {
+			return true
+		}
+	}
+	return false
+}
+
+func (m Moment) continuesWith(next result, p positions) bool {
 	if m.Kind == Closed && next.Kind <= Closed {
 		return false
 	}
 	if m.Kind < Adopted {
 		return p.between(m.Last, next.First) <= ballotDistance
 	}
-	// A call after a result starts the next vote, and a long sentence has its own subject.
-	isEcho := next.Kind == m.Kind && p[next.Last+1]-p[next.First] <= 2*echoDistance
-	return isEcho && p.between(m.Last, next.First) <= echoDistance
+	// A call after a result starts the next vote, and so does a result with a subject of its own.
+	return next.Kind >= Adopted && !next.hasSubject && p.between(m.Last, next.First) <= echoDistance
+}
+
+// extend adds the next step of the same decision. A second result settles no doubt, and raises one if it differs.
+func (m *Moment) extend(next Moment) {
+	switch {
+	case m.Kind >= Adopted:
+		m.Stated = m.Stated && next.Stated && m.Kind == next.Kind
+	case next.Kind >= m.Kind:
+		m.Kind, m.Stated, m.Clause = next.Kind, next.Stated, next.Clause
+	default: // consent is not enough, and a vote follows
+		m.Stated = false
+	}
+	if next.Reverses {
+		m.Reverses, m.Clause = true, next.Clause
+	}
+	m.Last = next.Last
 }
 
 // Tasks returns the tasks of a meeting in order. speakers has the speaker of each sentence.

@@ -48,6 +48,12 @@ func numeral(key string) (value float64, ordinal, ok bool) {
 	return 0, false, false
 }
 
+// IsNumber reports whether an element of Keys is a figure or a numeral.
+func IsNumber(key string) bool {
+	_, _, isNumeral := numeral(key)
+	return isNumeral || strings.IndexAny(key, "0123456789") == 0
+}
+
 // number is a figure in digits, in words or in both, such as "1,2 million".
 type number struct {
 	// readings has two values if the digits are ambiguous: "15.000" is 15 in English, and 15000 in German.

@@ -39,6 +39,8 @@ type notes struct {
 	Replaced           []replacement
 	// Text and Owner answer a guide's question about one decision or task.
 	Text, Owner string
+	// Answer is that to a closed question.
+	Answer string
 }
 
 // item is a decision or an action.

@@ -18,7 +18,7 @@ import (
 	"maille/node/util/pause"
 )
 
-const budget = `{"summary":"Le budget est adopté."}`
+const budget = `{"summary":"Le budget est examiné."}`
 
 // exchange is one request to a scripted server.
 type exchange struct {
@@ -91,7 +91,7 @@ func writeWith(t *testing.T, server func(exchange), lines ...Line) (o outcomeOfW
 	}
 	defer c.Close()
 	if lines == nil {
-		lines = []Line{{Speaker: "Ada", Text: "Le budget est adopté."}}
+		lines = []Line{{Speaker: "Ada", Text: "Le budget est examiné."}}
 	}
 	started := time.Now()
 	o.minutes, o.err = c.Write(t.Context(), "fr", lines)
@@ -104,7 +104,7 @@ func writeWith(t *testing.T, server func(exchange), lines ...Line) (o outcomeOfW
 
 func (o outcomeOfWrite) wantMinutes(t *testing.T, requests int) {
 	t.Helper()
-	if o.err != nil || o.minutes.Summary != "Le budget est adopté." || len(o.requests) != requests {
+	if o.err != nil || o.minutes.Summary != "Le budget est examiné." || len(o.requests) != requests {
 		t.Errorf("summary %q after %d requests, want %d: %v", o.minutes.Summary, len(o.requests), requests, o.err)
 	}
 }
@@ -288,7 +288,7 @@ func TestProgress(t *testing.T) {
 		o := writeWith(t, func(x exchange) {
 			x.readPrompt(50 * time.Minute)
 			decision := fmt.Sprintf(`{"text":"%d","time":"00:00:0%d"}`, x.number, 4*(x.number-1))
-			x.stream(`{"summary":"Le budget est adopté.","replaced":[],"decisions":[`+decision+`]}`, 0)
+			x.stream(`{"summary":"Le budget est examiné.","replaced":[],"decisions":[`+decision+`]}`, 0)
 		}, lines...)
 		o.wantMinutes(t, 5)
 		const words = 9 // in each answer, with its keys

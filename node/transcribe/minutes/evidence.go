@@ -2,7 +2,9 @@ package minutes
 
 import (
 	"slices"
+	"strings"
 
+	"maille/node/transcribe/cues"
 	"maille/node/transcribe/transcript"
 )
 
@@ -60,6 +62,13 @@ func (m *Minutes) DecisionItems() []Item {
 
 // ActionItems returns the actions with their evidence.
 func (m *Minutes) ActionItems() []Item { return items(m.Actions, m.ActionTimes, m.ActionEvidence) }
+
+// LacksOutcome reports whether the text of a decision starts with a label that leaves its outcome open.
+func (m *Minutes) LacksOutcome(text string) bool {
+	g := guides[m.Language]
+	return strings.HasPrefix(text, labelsFor(m.Language).unconfirmed) ||
+		g != nil && strings.HasPrefix(text, g.outcomes[cues.Vote])
+}
 
 // Approve notes that a host has read the minutes, which settles all doubts.
 func (m *Minutes) Approve() {

@@ -1,13 +1,12 @@
 package minutes
 
 import (
+	"cmp"
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
 	"maille/node/transcribe/cues"
-	"maille/node/transcribe/grounding"
 )
 
 const (
@@ -19,12 +18,8 @@ const (
 	leadSentences = 4
 )
 
-// ownLabel is what a model puts before a subject, where the outcome belongs.
-var ownLabel = regexp.MustCompile(
-	`(?i)^(?:(?:d[ée]cision|objet|subject|vote) ?: *|(?:vote (?:sur|on)|adoption (?:de|of)) )`)
-
-// guidedReader finds decisions and tasks by their cues, and asks the model only what each is about. The outcome of a
-// vote and the owner of a promise come from the transcript, so the model can neither reverse nor reassign them.
+// guidedReader finds decisions and tasks by their cues, and asks the model what each is about. The owner of a promise
+// comes from the transcript, so the model cannot reassign it.
 type guidedReader struct {
 	*writer
 	guide     *guide
@@ -35,18 +30,27 @@ type guidedReader struct {
 	undecided int
 }
 
-func (w *writer) readGuided(ctx context.Context, lines []Line) (_ []*outcome, summaries []string, _ error) {
-	language := cues.For(w.language)
-	r := guidedReader{writer: w, guide: guides[w.language], sentences: cutAfterVotes(sentencesOf(lines), language)}
-	for i, s := range r.sentences {
-		r.sentences[i].text = grounding.WithDigits(s.text, w.language)
+// readAnnounced returns the decisions that package cues finds. With everything, it also returns the tasks and the
+// summaries, which otherwise come from the model's notes.
+func (w *writer) readAnnounced(ctx context.Context, lines []Line, everything bool) ([]*outcome, []string, error) {
+	r := guidedReader{writer: w, guide: guides[w.language], sentences: prepare(lines, w.language)}
+	if everything {
+		w.progress.Part, w.progress.Parts = 1, 1 // until the excerpts are known
 	}
-	texts, speakers := textsOf(r.sentences)
+	rulings, err := w.rule(ctx, r.sentences)
+	if err != nil {
+		return nil, nil, err
+	}
 	limit := min(maxExcerptTokens, w.partTokens-3*maxSentenceTokens) // the rest is for a sentence and the context
-	excerpts := excerptsOf(r.sentences, language.Decisions(texts), language.Tasks(texts, speakers), limit)
+	excerpts := excerptsOf(r.sentences, rulings, cues.For(w.language).Tasks(textsOf(r.sentences)), max(limit, minPartTokens))
 	for i, e := range excerpts {
-		w.progress.Part, w.progress.Parts = i+1, len(excerpts)
-		if err := r.readExcerpt(ctx, e); err != nil {
+		if everything {
+			w.progress.Part, w.progress.Parts = i+1, len(excerpts)
+			err = r.readExcerpt(ctx, e)
+		} else {
+			_, err = r.readDecisions(ctx, e)
+		}
+		if err != nil {
 			return nil, nil, err
 		}
 	}
@@ -64,15 +68,14 @@ func (r *guidedReader) readExcerpt(ctx context.Context, e excerpt) error {
 			return err
 		}
 	}
-	text, summary := dialogue(r.sentences[e.first:e.last+1]), ""
-	if e.decision.Kind != cues.None {
-		o, err := r.readDecision(ctx, e, text+r.recall())
-		if err != nil {
-			return err
-		}
-		summary, r.undecided = o.text, len(r.summaries)+1
+	summary, err := r.readDecisions(ctx, e)
+	if err != nil {
+		return err
 	}
-	if summary == "" || countTokens(text) >= minSummaryTokens {
+	if len(e.decisions) > 0 {
+		r.undecided = len(r.summaries) + 1
+	}
+	if text := dialogue(r.sentences[e.first : e.last+1]); summary == "" || countTokens(text) >= minSummaryTokens {
 		n, err := r.askOrSkip(ctx, r.guide.summaryTask(), text)
 		if err != nil {
 			return err
@@ -90,33 +93,80 @@ func (r *guidedReader) recall() string {
 		return ""
 	}
 	earlier, _ := splitTokens(r.summaries[r.undecided], maxSentenceTokens)
-	return "\n(" + r.guide.earlier + r.guide.colon + earlier + ")"
+	return "\n(" + labelled(r.language, r.guide.earlier, earlier) + ")"
 }
 
 // askOrSkip returns empty notes if the model's answers are unusable, so that one excerpt cannot fail an hour's work.
 func (r *guidedReader) askOrSkip(ctx context.Context, t task, text string) (notes, error) {
 	n, err := r.askWithRetries(ctx, t, text, func(error) bool { return false })
-	if unusable(err) {
+	if unusable(err) || tooLong(err) {
 		return notes{}, nil
 	}
 	return n, err
 }
 
-func (r *guidedReader) readDecision(ctx context.Context, e excerpt, text string) (*outcome, error) {
-	n, err := r.askOrSkip(ctx, r.guide.decisionTask(), text)
+// readDecisions lists the decisions that end an excerpt, and returns their subjects.
+func (r *guidedReader) readDecisions(ctx context.Context, e excerpt) (string, error) {
+	var subjects []string
+	for _, d := range e.decisions {
+		subject, err := r.subjectOf(ctx, e, d)
+		if err != nil {
+			return "", err
+		}
+		if subject != "" {
+			subjects = append(subjects, subject)
+		}
+		if err := r.addDecision(ctx, d, subject, e.first); err != nil {
+			return "", err
+		}
+	}
+	return strings.Join(subjects, "; "), nil
+}
+
+// subjectOf returns what a decision is about, without its outcome. It can be empty.
+func (r *guidedReader) subjectOf(ctx context.Context, e excerpt, d Ruling) (string, error) {
+	adopted := d.Confirmed && d.Kind != cues.Rejected
+	if len(e.decisions) > 1 { // a small model would give them all the same subject
+		return r.neutralSubject(ctx, d.Clause, adopted)
+	}
+	n, err := r.askOrSkip(ctx, r.guide.decisionTask(), dialogue(r.sentences[e.first:e.last+1])+r.recall())
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	m := e.decision
-	o := r.add(r.guide.outcomes[m.Kind], ownLabel.ReplaceAllString(n.Text, ""), m, e.first)
-	if m.Kind < cues.Consent {
-		o.doubt(Unconfirmed)
+	return r.neutralSubject(ctx, n.Text, adopted)
+}
+
+func (r *guidedReader) addDecision(ctx context.Context, d Ruling, subject string, first int) error {
+	earlier := r.outcomes
+	if !d.Confirmed {
+		label := labelsFor(r.language).unconfirmed
+		if d.Kind < cues.Consent {
+			label = r.guide.outcomes[d.Kind]
+		}
+		r.add(label, subject, d.Moment, first).doubt(Unconfirmed)
+		r.unreconciled = r.unreconciled || d.Reverses
+		return nil
 	}
-	if m.Reverses {
-		texts, _ := textsOf(r.sentences[m.First : m.Last+1])
-		reverse(r.outcomes, o, strings.Join(texts, " "))
+	if d.Reverses { // the model's subject can be either the cancelled decision or the new one
+		subject = d.Clause
 	}
-	return o, nil
+	o := r.add(r.guide.outcomes[d.Kind], cmp.Or(subject, d.Clause), d.Moment, first)
+	o.confirmed = true
+	if !d.Reverses {
+		return nil
+	}
+	reversed := namedBy(d.Clause, earlier)
+	if reversed != nil && reversed.confirmed {
+		cancelled, err := r.confirmReversal(ctx, reversed.written, r.sentences, d.Moment)
+		if err != nil || cancelled {
+			reversed.replacedBy = o
+			return err
+		}
+		reversed.doubt(Unconfirmed)
+	}
+	o.doubt(Unconfirmed) // the host has to find what it cancels
+	r.unreconciled = true
+	return nil
 }
 
 func (r *guidedReader) readTask(ctx context.Context, m cues.Moment, first int) error {
@@ -131,32 +181,24 @@ func (r *guidedReader) readTask(ctx context.Context, m cues.Moment, first int) e
 	if before, after, found := strings.Cut(n.Text, ":"); found && strings.EqualFold(strings.TrimSpace(before), owner) {
 		n.Text = strings.TrimSpace(after)
 	}
-	o := r.add(owner, n.Text, m, first)
-	if m.Kind == cues.Request && !mentions(r.sentences[first:m.Last+1], owner) {
+	o := r.add(owner, cmp.Or(n.Text, r.sentences[m.Last].text), m, first)
+	if n.Text == "" || m.Kind == cues.Request && !mentions(r.sentences[first:m.Last+1], owner) {
 		o.doubt(Unconfirmed)
 	}
 	return nil
 }
 
-// add lists what the model has written about a moment, after reading from the sentence first on. If it has written
-// nothing, the participants' own words take its place.
+// add lists what was written about a moment, after reading from the sentence first on.
 func (r *guidedReader) add(label, written string, m cues.Moment, first int) *outcome {
 	start, supported := passageFor(written, r.sentences[first:m.Last+1], max(m.First-first, 0))
-	o := &outcome{text: written, time: r.sentences[first+start].first, action: m.Kind.IsTask()}
+	o := &outcome{written: written, time: r.sentences[first+start].first, action: m.Kind.IsTask()}
 	o.evidence.Start, o.evidence.End = &r.sentences[first+start].first, &r.sentences[m.Last].last
-	if written == "" {
-		o.text = r.sentences[m.Last].text
-	}
 	if !supported {
 		o.doubt(Unconfirmed)
+	} else if !o.action {
+		written = withAmount(written, r.sentences[first+start].text)
 	}
-	o.written = o.text
-	if supported && !o.action {
-		o.text = withAmount(o.text, r.sentences[first+start].text)
-	}
-	if label != "" {
-		o.text = label + r.guide.colon + o.text
-	}
+	o.text = labelled(r.language, label, written)
 	r.outcomes = append(r.outcomes, o)
 	return o
 }

@@ -16,7 +16,10 @@ import (
 // writeGuided gives the model the excerpt of each request. Its summaries are always "Résumé".
 func writeGuided(t *testing.T, lines []Line, model func(excerpt string) string) (m Minutes, requests []string) {
 	c := connect(t, func(r chatRequest) choice {
-		user := string(r.Messages[1].Content)
+		user, isClosed := closedQuestion(r)
+		if isClosed {
+			return credulous(user)
+		}
 		requests = append(requests, user)
 		excerpt, question, _ := strings.Cut(user, "\n</transcription>")
 		excerpt = strings.TrimSuffix(excerpt, "\n("+guides["fr"].earlier+" : Résumé)")
@@ -66,7 +69,7 @@ func TestGuidedItemsAreChecked(t *testing.T) {
 		"une toiture.":                      "Rejeté : une toiture (15 000 euros) 20-60",
 		"toiture de M. Dupont à 50 000 €":   "Rejeté : toiture de M. Dupont à 50 000 € 20-60 unmatched Dupont 50 000",
 		"fermeture définitive de l'hôpital": "Rejeté : fermeture définitive de l'hôpital 50-60 unconfirmed",
-		"":                                  "Rejeté : La proposition est rejetée. 50-60 unconfirmed",
+		"":                                  "Rejeté : La proposition est rejetée. 50-60",
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			m, _ := writeGuided(t, lines, func(string) string { return written })
@@ -138,8 +141,11 @@ func TestEachGuideHasItsCues(t *testing.T) {
 func TestQuotedItemsAreChecked(t *testing.T) {
 	lines := script("Ada: Je propose quinze mille euros pour la toiture.|Ada: Le budget est adopté.|" +
 		"Bob: J'écris au couvreur.|Bob: On pourrait fermer la piscine.")
-	c := connect(t, func(chatRequest) choice {
-		return answer(notes{Summary: "Toiture de Lyon, en 2030", Replaced: []replacement{}, Decisions: []item{
+	c := connect(t, func(r chatRequest) choice {
+		if question, isClosed := closedQuestion(r); isClosed {
+			return credulous(question)
+		}
+		return answer(notes{Summary: "Toiture de Lyon, en 2030", Text: "Toiture : 15 000 €", Replaced: []replacement{}, Decisions: []item{
 			{"quinze mille euros pour la toiture. Le budget est adopté", "Toiture : 15 000 €"},
 			{"le budget est adopté", "Toiture : 50 000 €"},
 			{"nous licencions le personnel", "Choisir un couvreur"},
@@ -147,9 +153,11 @@ func TestQuotedItemsAreChecked(t *testing.T) {
 		}, Actions: []item{{"j'écris au couvreur", "Écrire au couvreur (Bob, lundi)"}}})
 	})
 	m, err := c.Write(t.Context(), "fr", lines)
+	const open = "Résultat non confirmé : "
 	want := []string{
-		"Toiture : 15 000 € 10-20", "Toiture : 50 000 € 20-20 unmatched 50 000", "Choisir un couvreur 30-30 no_passage",
-		"La piscine ferme 40-40 unconfirmed", "Écrire au couvreur (Bob, lundi) 30-30 unmatched lundi",
+		"Adopté : Toiture : 15 000 € 10-20", open + "Toiture : 50 000 € 20-20 unmatched 50 000",
+		open + "Choisir un couvreur 30-30 no_passage", open + "La piscine ferme 40-40 unconfirmed",
+		"Écrire au couvreur (Bob, lundi) 30-30 unmatched lundi",
 	}
 	if got := describe(slices.Concat(m.DecisionItems(), m.ActionItems())); err != nil || !slices.Equal(got, want) {
 		t.Fatalf("got %q, %v", got, err)
@@ -163,10 +171,10 @@ func TestQuotedItemsAreChecked(t *testing.T) {
 	// The host corrects one item, removes two, and adds one.
 	stored, _ := Parse(m.JSON())
 	err = stored.Correct(Correction{
-		Summary: "En 2030", Decisions: []Entry{{"Toiture : 5 000 €", 20}, {"La piscine ferme", 40}, {"Ajout", 0}},
+		Summary: "En 2030", Decisions: []Entry{{"Toiture : 5 000 €", 20}, {open + "La piscine ferme", 40}, {"Ajout", 0}},
 	})
 	got := stored.DecisionItems()
-	want = []string{"Toiture : 5 000 € 20-20", "La piscine ferme 40-40 unconfirmed"}
+	want = []string{"Toiture : 5 000 € 20-20", open + "La piscine ferme 40-40 unconfirmed"}
 	if err != nil || !slices.Equal(describe(got[:2]), want) || got[2].Start != nil || stored.ActionEvidence != nil {
 		t.Errorf("after a correction: %+v, %v", stored, err)
 	}

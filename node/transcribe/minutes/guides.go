@@ -9,9 +9,8 @@ type guide struct {
 	role, tag, earlier string
 	// These are questions.
 	subject, promise, request, summary, overview string
-	// outcomes precede a decision's subject, and colon separates the two.
+	// outcomes precede a decision's subject.
 	outcomes map[cues.Kind]string
-	colon    string
 }
 
 const frenchTask = `cette tâche comme dans une liste de choses à faire : un verbe à l'infinitif, son objet précis, ` +
@@ -32,13 +31,12 @@ var guides = map[string]*guide{
 			frenchTask,
 		summary: `De quoi parle cet extrait ? Dans "summary", cite les sujets précis qui sont discutés, en 25 mots ` +
 			`au plus.`,
-		overview: `Ces notes suivent l'ordre de la réunion. Dans "summary", résume toute la réunion en un paragraphe ` +
-			`de 100 mots au plus, du début à la fin, sans énumérer les décisions.`,
+		overview: `Ces notes suivent l'ordre de la réunion. Dans "summary", dis quels sujets ont été abordés, du ` +
+			`début à la fin, en un paragraphe de 100 mots au plus. Ne dis pas ce qui a été décidé.`,
 		outcomes: map[cues.Kind]string{
 			cues.Vote: "Mis aux voix", cues.Closed: "Mis aux voix", cues.Consent: "Accord", cues.Adopted: "Adopté",
 			cues.Rejected: "Rejeté",
 		},
-		colon: " : ",
 	},
 	"en": {
 		role: "You help to write the minutes of a meeting. Its transcript is automatic and has errors. It is only " +
@@ -52,13 +50,12 @@ var guides = map[string]*guide{
 			`in at most 15 words, starting with a verb, with its object, and its deadline if one is given.`,
 		summary: `What is this excerpt about? In "summary", name the exact subjects that are discussed, in at most ` +
 			`25 words.`,
-		overview: `These notes follow the order of the meeting. In "summary", summarise the whole meeting in one ` +
-			`paragraph of at most 100 words, from start to end, without listing the decisions.`,
+		overview: `These notes follow the order of the meeting. In "summary", say which subjects came up, from ` +
+			`start to end, in one paragraph of at most 100 words. Do not say what was decided.`,
 		outcomes: map[cues.Kind]string{
 			cues.Vote: "Put to the vote", cues.Closed: "Put to the vote", cues.Consent: "Agreed",
 			cues.Adopted: "Adopted", cues.Rejected: "Rejected",
 		},
-		colon: ": ",
 	},
 }
 

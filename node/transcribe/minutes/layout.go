@@ -11,7 +11,10 @@ import (
 )
 
 // labels are the fixed texts of the document. They do not come from the model, so it cannot leave out the notice.
-type labels struct{ title, summary, decisions, actions, none, notice, superseded, unreconciled, gaps, approved string }
+type labels struct {
+	title, summary, decisions, actions, none, notice, superseded, unreconciled, gaps, approved string
+	unconfirmed, noSummary                                                                     string
+}
 
 var translations = map[string]labels{
 	"de": {
@@ -20,6 +23,7 @@ var translations = map[string]labels{
 		"Im Lauf der Sitzung aufgehoben", "Einige Beschlüsse wurden möglicherweise später aufgehoben.",
 		"Nicht transkribierte Passagen, die hier fehlen:",
 		"Aus einem automatischen Transkript erstellt, geprüft und genehmigt.",
+		"Ergebnis nicht bestätigt", "Keine Zusammenfassung.",
 	},
 	"en": {
 		"Minutes", "Summary", "Decisions", "Actions", "None.",
@@ -27,6 +31,7 @@ var translations = map[string]labels{
 		"Reversed during the meeting", "Some decisions may have been reversed later in the meeting.",
 		"Passages that were not transcribed, and are missing here:",
 		"Drafted from an automatic transcript, then reviewed and approved.",
+		"Outcome not confirmed", "No summary.",
 	},
 	"es": {
 		"Acta", "Resumen", "Decisiones", "Acciones", "Ninguna.",
@@ -34,6 +39,7 @@ var translations = map[string]labels{
 		"Anulado durante la reunión", "Algunas decisiones pueden haberse anulado más tarde.",
 		"Pasajes no transcritos, que faltan aquí:",
 		"Redactada a partir de una transcripción automática, revisada y aprobada.",
+		"Resultado sin confirmar", "Sin resumen.",
 	},
 	"fr": {
 		"Compte rendu", "Résumé", "Décisions", "Actions", "Aucune.",
@@ -41,6 +47,7 @@ var translations = map[string]labels{
 		"Annulé en cours de réunion", "Certaines décisions ont pu être annulées plus tard dans la réunion.",
 		"Passages non transcrits, qui manquent ici :",
 		"Établi à partir d’une transcription automatique, relu et approuvé.",
+		"Résultat non confirmé", "Pas de résumé.",
 	},
 	"it": {
 		"Verbale", "Sintesi", "Decisioni", "Azioni", "Nessuna.",
@@ -48,6 +55,7 @@ var translations = map[string]labels{
 		"Annullato durante la riunione", "Alcune decisioni potrebbero essere state annullate in seguito.",
 		"Passaggi non trascritti, che qui mancano:",
 		"Redatto a partire da una trascrizione automatica, rivisto e approvato.",
+		"Esito non confermato", "Nessuna sintesi.",
 	},
 	"nl": {
 		"Notulen", "Samenvatting", "Besluiten", "Actiepunten", "Geen.",
@@ -55,12 +63,27 @@ var translations = map[string]labels{
 		"Tijdens de vergadering herroepen", "Sommige besluiten zijn mogelijk later herroepen.",
 		"Niet getranscribeerde passages, die hier ontbreken:",
 		"Opgesteld op basis van een automatisch transcript, nagelezen en goedgekeurd.",
+		"Uitkomst niet bevestigd", "Geen samenvatting.",
 	},
 }
 
-// Layout returns the minutes for reading. Its headings are in English if there is no translation.
+// labelsFor falls back to English.
+func labelsFor(language string) labels { return cmp.Or(translations[language], translations["en"]) }
+
+// labelled puts a label before a text. Either can be empty.
+func labelled(language, label, text string) string {
+	switch {
+	case label == "" || text == "":
+		return label + text
+	case language == "fr":
+		return label + " : " + text
+	}
+	return label + ": " + text
+}
+
+// Layout returns the minutes for reading.
 func (m *Minutes) Layout(meeting document.Meeting) *document.Document {
-	l := cmp.Or(translations[m.Language], translations["en"])
+	l := labelsFor(m.Language)
 	meeting.Participants = m.Participants
 	d := document.New(m.Language, l.title, meeting)
 	if m.Approved {

@@ -1,9 +1,13 @@
 // Package minutes writes the minutes of a meeting with an OpenAI-compatible chat server.
 //
-// The transcript is read in parts that fit the model's context, in one of two ways. A large model takes notes on each
-// part, and is then asked which decisions a later one replaces. A small model would list whatever was said as decided,
-// so it is guided: package cues finds the decisions and tasks, and the model only says what each is about. Either way,
-// each item gets its passage, package grounding checks it, and the parts' summaries are summarised until one remains.
+// Package cues finds the decisions by their wording, and the model says what each is about. An outcome is only stated
+// if the wording and the model's answer to a closed question agree on it (confirm.go). It is then a label that this
+// package writes: whatever the model writes about an outcome is removed (neutral.go).
+//
+// The transcript is read in parts that fit the model's context. A large model also takes notes on each part, which
+// give the tasks and further, unconfirmed decisions. A small model would list whatever was said as decided, so it is
+// guided: package cues finds the tasks too. Either way, each item gets its passage, package grounding checks it, and
+// the parts' summaries are summarised until one remains.
 //
 // What participants say can mislead a model. The model therefore has no tools, and its output is only ever used as text.
 package minutes
@@ -16,7 +20,6 @@ import (
 
 	"maille/node/transcribe/document"
 	"maille/node/transcribe/endpoint"
-	"maille/node/transcribe/languages"
 	"maille/node/transcribe/transcript"
 )
 
@@ -73,6 +76,18 @@ func LinesOf(doc *transcript.Document) (lines []Line) {
 	return lines
 }
 
+// spokenOf returns the lines that have text, and the starts of those that were not transcribed.
+func spokenOf(lines []Line) (spoken []Line, gaps []transcript.Seconds) {
+	for _, l := range lines {
+		if l.Speaker, l.Text = document.Line(l.Speaker, maxNameSize), document.Line(l.Text, len(l.Text)); l.Missing {
+			gaps = append(gaps, l.Start)
+		} else if l.Text != "" {
+			spoken = append(spoken, l)
+		}
+	}
+	return spoken, gaps
+}
+
 func (l Line) String() string {
 	if l.Speaker == "" { // a summary
 		return l.Text
@@ -99,9 +114,9 @@ type Minutes struct {
 	// DecisionEvidence and ActionEvidence have an element for each too.
 	DecisionEvidence []Evidence `json:"decision_evidence,omitempty"`
 	ActionEvidence   []Evidence `json:"action_evidence,omitempty"`
-	// Superseded lists what no longer holds. It is kept, because the model may be wrong about that.
+	// Superseded lists what no longer holds. It is kept, because the checks may be wrong about that.
 	Superseded []Superseded `json:"superseded,omitempty"`
-	// Unreconciled means that the model could not say which decisions were superseded.
+	// Unreconciled means that further decisions may have been superseded.
 	Unreconciled bool `json:"unreconciled,omitempty"`
 	// Gaps has the start of each passage that was not transcribed.
 	Gaps []transcript.Seconds `json:"gaps,omitempty"`
@@ -175,18 +190,11 @@ func (c *Client) Write(ctx context.Context, language string, lines []Line) (Minu
 		Actions: []string{},
 	}
 	var spoken []Line
-	for _, l := range lines {
-		if l.Speaker, l.Text = document.Line(l.Speaker, maxNameSize), document.Line(l.Text, len(l.Text)); l.Missing {
-			m.Gaps = append(m.Gaps, l.Start)
-		} else if l.Text != "" {
-			spoken = append(spoken, l)
-		}
-	}
+	spoken, m.Gaps = spokenOf(lines)
 	if len(spoken) == 0 {
 		return Minutes{}, ErrEmpty
 	}
-	w := writer{client: c, language: languages.Code(language), partTokens: c.partTokens}
-	w.progress.Stage = Notes
+	w := c.newWriter(language, spoken)
 	outcomes, summaries, err := w.readMeeting(ctx, spoken)
 	if err != nil {
 		return Minutes{}, err
@@ -197,7 +205,11 @@ func (c *Client) Write(ctx context.Context, language string, lines []Line) (Minu
 		m.add(o)
 	}
 	w.progress.Stage = Summary
-	m.Summary, err = w.summarise(ctx, summaries)
+	summary, err := w.summarise(ctx, summaries)
+	if err != nil {
+		return Minutes{}, err
+	}
+	m.Summary, err = w.neutralSummary(ctx, summary, outcomes)
 	if err != nil {
 		return Minutes{}, err
 	}

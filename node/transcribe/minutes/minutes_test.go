@@ -31,6 +31,8 @@ func connect(t *testing.T, model func(chatRequest) choice) *Client {
 		switch c {
 		case choice{}:
 			w.WriteHeader(http.StatusBadRequest)
+		case unavailable:
+			w.WriteHeader(http.StatusServiceUnavailable)
 		case limited:
 			w.Header().Set("Retry-After", "90")
 			w.WriteHeader(http.StatusTooManyRequests)
@@ -51,9 +53,10 @@ func answer(n notes) choice {
 }
 
 var (
-	topic   = regexp.MustCompile(`topic\d+`)
-	limited = choice{FinishReason: "429"}
-	cutOff  = choice{Message: message{Content: `{"summary":"The`}, FinishReason: "length"}
+	topic       = regexp.MustCompile(`topic\d+`)
+	limited     = choice{FinishReason: "429"}
+	unavailable = choice{FinishReason: "503"}
+	cutOff      = choice{Message: message{Content: `{"summary":"The`}, FinishReason: "length"}
 )
 
 // filler is 1,600 bytes that do not repeat.
@@ -112,7 +115,7 @@ func TestThreeHoursFitASmallContext(t *testing.T) {
 			if err != nil || failures != c.failures || m.Language != "fr" || !strings.HasSuffix(instructions, "in French.") {
 				t.Fatalf("language %q after %d failures: %v", m.Language, failures, err)
 			}
-			if !slices.Equal(m.Decisions, topics) || !slices.Equal(topic.FindAllString(m.Summary, -1), topics) || len(m.Actions) != 1 {
+			if !slices.Equal(topic.FindAllString(fmt.Sprint(m.Decisions), -1), topics) || !slices.Equal(topic.FindAllString(m.Summary, -1), topics) || len(m.Actions) != 1 {
 				t.Errorf("got %+v, want %v", m, topics)
 			}
 		})
@@ -120,7 +123,7 @@ func TestThreeHoursFitASmallContext(t *testing.T) {
 }
 
 // Each of 300 lines is a decision, so that they must be compared in blocks. The server allows one request in 90 s.
-func TestReversedDecisionUnderARateLimit(t *testing.T) {
+func TestReplacedDecisionUnderARateLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var lines []Line
 		for i := range 300 {
@@ -143,10 +146,10 @@ func TestReversedDecisionUnderARateLimit(t *testing.T) {
 			topics := regexp.MustCompile(`(?m)\w+$`).FindAllString(string(text), -1)
 			return answer(notes{Replaced: []replacement{{slices.Index(topics, "topic1001") + 1, slices.Index(topics, "topic1298") + 1}, {3, 2}, {1, 999}}})
 		}).Write(t.Context(), "en", lines)
-		if err != nil || refused > 0 || len(m.Decisions) != 298 {
+		if err != nil || refused > 0 || len(m.Decisions) != 299 {
 			t.Fatalf("%d decisions, %d early retries: %v", len(m.Decisions), refused, err)
 		}
-		for _, want := range []string{"here: 1 (00:00:07)", "- topic1200 (00:03:20)", "meeting\n\n- topic1001 (00:00:01 → 00:04:58)"} {
+		for _, want := range []string{"here: 1 (00:00:07)", "confirmed: topic1200 (00:03:20)", translations["en"].unreconciled} {
 			if !strings.Contains(string(m.Layout(document.Meeting{}).Markdown()), want) {
 				t.Errorf("the minutes lack %q; superseded: %v", want, m.Superseded)
 			}
@@ -243,7 +246,7 @@ func FuzzNotes(f *testing.F) {
 	f.Fuzz(func(t *testing.T, answer string) {
 		n, _ := takeNotes.parse(answer)
 		m := Minutes{Summary: n.Summary}
-		for _, o := range outcomesOf([]part{{n, []Line{{Text: "Oui"}}}}, nil) {
+		for _, o := range outcomesOf([]part{{n, []Line{{Text: "Oui"}}}}) {
 			m.add(o)
 		}
 		if doc := m.Layout(document.Meeting{}).Markdown(); strings.Count(string(doc), "\n#") != 3 {

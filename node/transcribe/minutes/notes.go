@@ -20,6 +20,8 @@ const (
 	maxItems         = 20
 	// temperature keeps the model close to the transcript. At 0, a retry would repeat an unusable answer.
 	temperature = 0.2
+	// closedTemperature stands for 0, which a request omits.
+	closedTemperature = 0.01
 )
 
 var (
@@ -35,6 +37,8 @@ type task struct {
 	// question, if it is set, follows the text, which is then enclosed in an element with the name tag.
 	question, tag string
 	answered      func(notes) bool
+	// closed means that the answer is one of a few words, so the likeliest is wanted.
+	closed bool
 }
 
 // object returns a schema. Its arguments are names, each followed by its schema.
@@ -63,19 +67,19 @@ var (
 		instructions: `You write the minutes of a meeting. The user's message is a part of its automatic transcript.
 Answer with one JSON object that has these keys:
 "language": the ISO 639-1 code of the transcript's language.
-"summary": what was discussed, in at most 100 words.
+"summary": the subjects that were discussed, in at most 100 words, without what was decided or will be done.
 "decisions": a list of everything that the participants decided, approved or rejected, in order.
 Reports, opinions, open proposals and the decisions of earlier meetings do not belong there.
 "actions": a list of the tasks that a participant will do, each with the participant's name and any deadline.
 Each element of a list is an object with "quote", up to 20 consecutive words copied from the transcript that show it,
-and "text", one short sentence that names its subject.
+and "text": for a task one short sentence, and for a decision its subject like an item of an agenda, without the result.
 A list is empty if the transcript has nothing of its kind.`,
 		schema:   object("language", stringOf(3), "summary", stringOf(maxSummaryLength), "decisions", itemsSchema, "actions", itemsSchema),
 		answered: hasSummary,
 	}
 	mergeSummaries = task{
 		instructions: `You write the minutes of a meeting. Each line of the user's message summarises a part of it, in order.
-Answer with one JSON object whose key "summary" covers all these parts in at most 180 words. Where they differ, the later one holds.`,
+Answer with one JSON object whose key "summary" covers all these parts in at most 180 words, without what was decided or will be done.`,
 		schema:   object("summary", stringOf(maxSummaryLength)),
 		answered: hasSummary,
 	}
@@ -104,6 +108,9 @@ func (t task) messages(text, languageCode string) []message {
 
 func (w *writer) ask(ctx context.Context, t task, text string) (notes, error) {
 	r := chatRequest{Messages: t.messages(text, w.language), MaxTokens: w.client.answerTokens, Temperature: temperature}
+	if t.closed {
+		r.Temperature = closedTemperature
+	}
 	r.ResponseFormat = json.RawMessage(
 		`{"type":"json_schema","json_schema":{"name":"minutes","strict":true,"schema":` + t.schema + `}}`)
 	answer, err := w.negotiate(ctx, r)
@@ -115,7 +122,7 @@ func (w *writer) ask(ctx context.Context, t task, text string) (notes, error) {
 		err = errTruncated
 	}
 	if t.schema == mergeSummaries.schema || t.question != "" { // lists that it did not ask for must not fail the answer
-		n = notes{Summary: n.Summary, Text: n.Text, Owner: n.Owner}
+		n = notes{Summary: n.Summary, Text: n.Text, Owner: n.Owner, Answer: n.Answer}
 	}
 	if err == nil {
 		err = n.check()

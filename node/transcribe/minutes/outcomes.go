@@ -2,6 +2,7 @@ package minutes
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 
@@ -16,15 +17,20 @@ type outcome struct {
 	text, written string
 	time          transcript.Seconds
 	action        bool
-	evidence      Evidence
-	replacedBy    *outcome
+	// confirmed means that text states how a decision went.
+	confirmed  bool
+	evidence   Evidence
+	replacedBy *outcome
 }
 
 // doubt keeps an earlier doubt.
 func (o *outcome) doubt(d Doubt) { o.evidence.Doubt = cmp.Or(o.evidence.Doubt, d) }
 
-// check marks a name, a figure or a date that the transcript lacks.
+// check marks a name, a figure or a date that the transcript lacks, and a task that claims an outcome.
 func (o *outcome) check(facts *grounding.Facts, language string) {
+	if o.action && cues.Claims(o.written, language) {
+		o.doubt(Unconfirmed)
+	}
 	o.evidence.Unmatched = facts.Unmatched(o.written, language)
 	if o.evidence.Unmatched != nil && o.evidence.Doubt != NoPassage {
 		o.evidence.Doubt = Unmatched
@@ -41,21 +47,16 @@ func factsOf(lines []Line) *grounding.Facts {
 }
 
 // outcomesOf lists the decisions and actions of all parts in order. Of repeated ones it keeps the last, which may
-// restore a decision that was reversed in between. language is nil if package cues does not know it.
-func outcomesOf(parts []part, language *cues.Language) (all []*outcome) {
+// restore a decision that was reversed in between.
+func outcomesOf(parts []part) (all []*outcome) {
 	for _, p := range parts {
 		decisions, actions := p.cite(p.Decisions), p.cite(p.Actions)
 		for _, o := range actions {
 			o.action = true
 		}
-		for _, o := range decisions {
-			if language != nil && !p.decidesNear(o.evidence, language) {
-				o.doubt(Unconfirmed)
-			}
-		}
 		all = append(append(all, decisions...), actions...)
 	}
-	slices.SortStableFunc(all, func(a, b *outcome) int { return cmp.Compare(a.time, b.time) })
+	slices.SortStableFunc(all, byTime)
 	type identity struct {
 		text   string
 		action bool
@@ -110,10 +111,33 @@ func closestLine(text string, lines []Line) (at int) {
 	return at
 }
 
-// decidesNear reports whether a passage, or what soon follows it, has the wording of a decision.
-func (p part) decidesNear(e Evidence, language *cues.Language) bool {
-	const soon transcript.Seconds = 120
-	return slices.ContainsFunc(sentencesOf(p.lines), func(s sentence) bool {
-		return *e.Start <= s.last && s.first <= *e.End+soon && language.Decision(s.text) >= cues.Consent
-	})
+// addNoted merges the model's notes with the announced decisions. A decision that is only in the notes has failed the
+// check of its wording, so it is listed without an outcome.
+func (w *writer) addNoted(ctx context.Context, announced, noted []*outcome) ([]*outcome, error) {
+	all, unmatched := announced, slices.Clone(announced)
+	for _, o := range noted {
+		if !o.action {
+			if i := slices.IndexFunc(unmatched, o.repeats); i >= 0 {
+				unmatched = slices.Delete(unmatched, i, i+1)
+				continue
+			}
+			subject, err := w.neutralSubject(ctx, o.written, false)
+			if err != nil {
+				return nil, err
+			}
+			o.written, o.text = subject, labelled(w.language, labelsFor(w.language).unconfirmed, subject)
+			o.doubt(Unconfirmed)
+		}
+		all = append(all, o)
+	}
+	slices.SortStableFunc(all, byTime)
+	return all, nil
 }
+
+// repeats reports whether a noted decision has the passage of an announced one, and a word of its subject.
+func (o *outcome) repeats(announced *outcome) bool {
+	overlaps := *o.evidence.Start <= *announced.evidence.End && *announced.evidence.Start <= *o.evidence.End
+	return overlaps && shared(stems(o.written), stems(announced.written)) > 0
+}
+
+func byTime(a, b *outcome) int { return cmp.Compare(a.time, b.time) }

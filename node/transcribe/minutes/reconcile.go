@@ -22,9 +22,11 @@ and "later", the number of the decision that ends it.`,
 	answered: func(n notes) bool { return n.Replaced != nil },
 }
 
-// reconcile sets replacedBy. If the outcomes do not fit in one request, it compares each two blocks of them.
+// reconcile marks what the model alone takes for replaced, which is not enough to list it as such. If the outcomes do
+// not fit in one request, it compares each two blocks of them.
 func (w *writer) reconcile(ctx context.Context, all []*outcome) error {
 	const numberTokens = 6
+	all = slices.DeleteFunc(slices.Clone(all), func(o *outcome) bool { return o.replacedBy != nil })
 	blocks, size := [][]*outcome{nil}, 0
 	for _, o := range all {
 		tokens := countTokens(o.text) + numberTokens
@@ -61,7 +63,8 @@ func (w *writer) compare(ctx context.Context, outcomes []*outcome) error {
 	for _, r := range n.Replaced {
 		inOrder := 0 < r.Earlier && r.Earlier < r.Later && r.Later <= len(outcomes)
 		if inOrder && replaces(outcomes[r.Later-1], outcomes[r.Earlier-1]) {
-			outcomes[r.Earlier-1].replacedBy = outcomes[r.Later-1]
+			outcomes[r.Earlier-1].doubt(Unconfirmed)
+			w.unreconciled = true
 		}
 	}
 	return err

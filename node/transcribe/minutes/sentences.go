@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"maille/node/transcribe/cues"
+	"maille/node/transcribe/grounding"
 	"maille/node/transcribe/transcript"
 )
 
@@ -18,9 +19,20 @@ type sentence struct {
 }
 
 var (
-	sentenceEnd = regexp.MustCompile(`[.!?…]+(?: |$)`)
+	sentenceEnd = regexp.MustCompile(`[.!?…]+(?: ?[»”]|")?(?: |$)`)
 	abbreviated = regexp.MustCompile(`(?:^|\PL)(?:\p{Lu}|MM|Mr|Mrs|Ms|Dr)\. ?$`)
 )
+
+// splitSentences ends with what follows the last full stop, which is often empty.
+func splitSentences(text string) (texts []string) {
+	from := 0
+	for _, end := range sentenceEnd.FindAllStringIndex(text, -1) {
+		if !abbreviated.MatchString(text[max(from, end[0]-len(" Mrs")):end[1]]) {
+			texts, from = append(texts, text[from:end[1]]), end[1]
+		}
+	}
+	return append(texts, text[from:])
+}
 
 func sentencesOf(lines []Line) (all []sentence) {
 	open := false // the last sentence has not ended
@@ -38,23 +50,20 @@ func sentencesOf(lines []Line) (all []sentence) {
 		}
 	}
 	for _, l := range lines {
-		from := 0
-		for _, end := range sentenceEnd.FindAllStringIndex(l.Text, -1) {
-			if !abbreviated.MatchString(l.Text[max(from, end[0]-len(" Mrs")):end[1]]) {
-				add(l, l.Text[from:end[1]], true)
-				from = end[1]
-			}
+		texts := splitSentences(l.Text)
+		for i, text := range texts {
+			add(l, text, i < len(texts)-1)
 		}
-		add(l, l.Text[from:], false)
 	}
 	return all
 }
 
-// cutAfterVotes gives each vote a sentence of its own.
-func cutAfterVotes(sentences []sentence, language *cues.Language) (cut []sentence) {
-	for _, s := range sentences {
+// prepare returns the sentences in a language that package cues knows, with one of its own for each vote.
+func prepare(lines []Line, language string) (cut []sentence) {
+	for _, s := range sentencesOf(lines) {
 		for rest := s.text; rest != ""; {
-			s.text, rest = language.CutAfterVote(rest)
+			s.text, rest = cues.For(language).CutAfterVote(rest)
+			s.text = grounding.WithDigits(s.text, language)
 			cut = append(cut, s)
 		}
 	}

@@ -61,21 +61,14 @@ func mentions(sentences []sentence, name string) bool {
 		slices.ContainsFunc(sentences, func(s sentence) bool { return strings.EqualFold(s.speaker, name) })
 }
 
-// reverse marks the earlier decision that has most words in common with those that cancel it. If none stands out, the
-// host has to find it.
-func reverse(outcomes []*outcome, by *outcome, said string) {
+// namedBy returns the earlier decision that has most words in common with a sentence, or nil if none stands out.
+func namedBy(said string, earlier []*outcome) (named *outcome) {
 	const minShared = 2
 	words, most := stems(said), minShared-1
-	var reversed *outcome
-	for _, o := range outcomes {
-		count := shared(words, stems(o.written))
-		if o != by && !o.action && o.replacedBy == nil && count > most {
-			reversed, most = o, count
+	for _, o := range earlier {
+		if count := shared(words, stems(o.written)); !o.action && o.replacedBy == nil && count > most {
+			named, most = o, count
 		}
 	}
-	if reversed == nil {
-		by.doubt(Unconfirmed)
-		return
-	}
-	reversed.replacedBy = by
+	return named
 }

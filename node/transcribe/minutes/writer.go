@@ -23,26 +23,36 @@ type writer struct {
 	partTokens int
 	dialect    dialect
 	progress   Progress
-	// guide is nil unless the model is guided.
-	guide *guide
 	// unreconciled is as in Minutes.
 	unreconciled bool
+	// failing means that the last closed question has failed despite its retries.
+	failing bool
 }
+
+func (c *Client) newWriter(language string, lines []Line) *writer {
+	language = cmp.Or(languages.Code(language), cues.Detect(textOf(lines)))
+	return &writer{client: c, language: language, partTokens: c.partTokens, progress: Progress{Stage: Notes}}
+}
+
+func (w *writer) guided() bool { return w.client.guided && guides[w.language] != nil }
 
 // readMeeting returns the outcomes in order, and a summary of each part.
 func (w *writer) readMeeting(ctx context.Context, lines []Line) (outcomes []*outcome, summaries []string, err error) {
-	if w.client.guided {
-		w.language = cmp.Or(w.language, cues.Detect(textOf(lines)))
-		w.guide = guides[w.language]
-	}
-	if w.guide != nil {
-		return w.readGuided(ctx, lines)
+	if w.guided() {
+		return w.readAnnounced(ctx, lines, true)
 	}
 	parts, err := w.read(ctx, takeNotes, lines)
 	if err != nil {
 		return nil, nil, err
 	}
-	outcomes = outcomesOf(parts, cues.For(w.language))
+	if guides[w.language] != nil {
+		if outcomes, _, err = w.readAnnounced(ctx, lines, false); err != nil {
+			return nil, nil, err
+		}
+	}
+	if outcomes, err = w.addNoted(ctx, outcomes, outcomesOf(parts)); err != nil {
+		return nil, nil, err
+	}
 	if w.client.guided { // a small model in another language
 		for _, o := range outcomes {
 			o.doubt(Unconfirmed)
@@ -51,18 +61,16 @@ func (w *writer) readMeeting(ctx context.Context, lines []Line) (outcomes []*out
 		return outcomes, summariesOf(parts), nil
 	}
 	w.progress.Stage = Reconciliation
-	err = w.reconcile(ctx, outcomes)
-	w.unreconciled = tooLong(err) || unusable(err)
-	if err != nil && !w.unreconciled {
-		return nil, nil, err
+	if err = w.reconcile(ctx, outcomes); tooLong(err) || unusable(err) {
+		w.unreconciled, err = true, nil
 	}
-	return outcomes, summariesOf(parts), nil
+	return outcomes, summariesOf(parts), err
 }
 
 func (w *writer) summarise(ctx context.Context, summaries []string) (string, error) {
 	merge := mergeSummaries
-	if w.guide != nil {
-		merge = w.guide.overviewTask()
+	if w.guided() {
+		merge = guides[w.language].overviewTask()
 	}
 	for len(summaries) > 1 {
 		lines := make([]Line, len(summaries))

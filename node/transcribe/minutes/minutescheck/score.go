@@ -99,14 +99,16 @@ type Report struct {
 func (r Report) Passed() bool { return len(r.Missed)+len(r.Invented)+len(r.Unsupported) == 0 }
 
 // Score compares the minutes of Lines with what was said. An entry with a wrong detail is both missed and
-// invented.
+// invented, and one without an outcome is only missed.
 func Score(m minutes.Minutes) Report {
 	r := Report{Found: []Finding{}, Missed: []Finding{}, Invented: []Finding{}, Unsupported: []Finding{}}
 	r.addUnsupported(Decision, m.DecisionItems())
 	r.addUnsupported(Action, m.ActionItems())
-	var valid []entry
+	var valid, open []entry
 	for _, e := range slices.Concat(entriesOf(Decision, m.Decisions...), entriesOf(Action, m.Actions...)) {
-		if flaw := e.flaw(); flaw != "" {
+		if m.LacksOutcome(e.text) {
+			open = append(open, e)
+		} else if flaw := e.flaw(); flaw != "" {
 			r.Invented = append(r.Invented, Finding{Kind: e.kind, Written: e.text, Reason: flaw})
 		} else {
 			valid = append(valid, e)
@@ -116,7 +118,7 @@ func Score(m minutes.Minutes) Report {
 		if f.kind == "" {
 			continue
 		}
-		if finding := f.find(valid, m.Superseded); finding.Written != "" && finding.Reason == "" {
+		if finding := f.find(valid, open, m.Superseded); finding.Written != "" && finding.Reason == "" {
 			r.Found = append(r.Found, finding)
 		} else {
 			r.Missed = append(r.Missed, finding)
@@ -135,8 +137,13 @@ func (r *Report) addUnsupported(kind Kind, items []minutes.Item) {
 }
 
 // find returns the entry that states the fact, or else the nearest one and the reason why it does not count.
-func (f fact) find(entries []entry, superseded []minutes.Superseded) Finding {
+func (f fact) find(entries, open []entry, superseded []minutes.Superseded) Finding {
 	finding := Finding{Kind: f.kind, Expected: f.text}
+	for _, e := range open {
+		if e.kind == f.kind && f.isAbout(e.normalised) {
+			finding.Written, finding.Reason = e.text, "its outcome is not confirmed"
+		}
+	}
 	for _, e := range entries {
 		if e.kind != f.kind || !f.isAbout(e.normalised) {
 			continue

@@ -129,6 +129,16 @@ func TestDecisionListedAsReversedIsMissed(t *testing.T) {
 	}
 }
 
+func TestDecisionWithoutAnOutcomeIsOnlyMissed(t *testing.T) {
+	for _, label := range []string{"Résultat non confirmé", "Mis aux voix"} {
+		m := replacing(2, label+" : achat d'une sono")
+		m.Language = Language
+		if r := Score(m); len(r.Missed) != 1 || !strings.Contains(r.Missed[0].Reason, "not confirmed") || len(r.Invented) > 0 {
+			t.Errorf("missed %v, invented %v", r.Missed, r.Invented)
+		}
+	}
+}
+
 // A weak model copies the transcript, or writes nothing.
 func TestUselessMinutesFail(t *testing.T) {
 	var copied minutes.Minutes
