@@ -107,7 +107,7 @@ func TestEveryNodeShowsTheProgressOfMinutes(t *testing.T) {
 		chat.tokens <- `{"summary":"Le bud`
 		chat.tokens <- `get est`
 		expect("-minutes", 4, false)
-		chat.tokens <- ` adopté."}`
+		chat.tokens <- ` examiné."}`
 		chat.tokens <- ""
 		id := c.nextEvent("minutes_ready").EgressId
 		time.Sleep(propagation)
@@ -130,7 +130,7 @@ func TestMinutesThatTakeHoursAreWrittenOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, chat, _ := startSlowMinutes(t, "paris", "lyon")
 		time.Sleep(50 * time.Minute)
-		for _, token := range strings.SplitAfter(`{"summary": "Le budget de la commune est adopté."}`, " ") {
+		for _, token := range strings.SplitAfter(`{"summary": "Le budget de la commune est examiné."}`, " ") {
 			if requests, abandoned := chat.requests.Load(), chat.abandoned.Load(); requests != 1 || abandoned > 0 {
 				t.Fatalf("%d requests, of which %d were abandoned", requests, abandoned)
 			}
@@ -138,7 +138,7 @@ func TestMinutesThatTakeHoursAreWrittenOnce(t *testing.T) {
 			time.Sleep(11 * time.Minute)
 		}
 		chat.tokens <- ""
-		if text := string(c.file(c.nextEvent("minutes_ready"), ".md")); !strings.Contains(text, "commune est adopté") {
+		if text := string(c.file(c.nextEvent("minutes_ready"), ".md")); !strings.Contains(text, "commune est examiné") {
 			t.Errorf("got %s", text)
 		}
 	})

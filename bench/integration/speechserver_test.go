@@ -81,7 +81,7 @@ func (s *speechServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, `{"text":%q}`, text)
 	default:
 		s.chats = append(s.chats, string(chat))
-		fmt.Fprintf(w, `{"choices":[{"message":{"content":%q}}]}`, `{"summary":"The budget was approved"}`)
+		fmt.Fprintf(w, `{"choices":[{"message":{"content":%q}}]}`, `{"summary":"The budget was discussed"}`)
 	}
 }
 

@@ -236,7 +236,7 @@ func TestTranscriptWithRecordingAndMinutes(t *testing.T) {
 		wantLines(t, "retries", []string{retry("other"), retry("standup")}, "not_found", "")
 		written := string(c.file(c.nextEvent("minutes_ready"), ".md"))
 		_, language, chats := c.server.received()
-		if !strings.Contains(written, "The budget was approved") || language != "fr" || len(chats) != 1 || !strings.Contains(chats[0], "main 2") {
+		if !strings.Contains(written, "The budget was discussed") || language != "fr" || len(chats) != 1 || !strings.Contains(chats[0], "main 2") {
 			t.Errorf("minutes %q from %q, in language %q", written, chats, language)
 		}
 	})
@@ -342,7 +342,7 @@ func TestDeletingAMeetingDiscardsItsPendingMinutes(t *testing.T) {
 		host.expect("", "DELETE", nil)
 		time.Sleep(10 * time.Second)
 		_, _, chats := c.server.received()
-		if stored := c.stores("paris", "The budget was approved"); len(chats) != 1 || stored || slices.Contains(c.problemKinds("paris"), "minutes_failed") {
+		if stored := c.stores("paris", "The budget was discussed"); len(chats) != 1 || stored || slices.Contains(c.problemKinds("paris"), "minutes_failed") {
 			t.Errorf("%d chats, minutes stored: %t, problems %q", len(chats), stored, c.problemKinds("paris"))
 		}
 	})

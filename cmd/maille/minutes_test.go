@@ -14,10 +14,29 @@ import (
 	"testing"
 )
 
-// checkWithModel runs maille minutes check against a server that lists the given decisions, and the right actions.
+// aboutOneDecision answers a request for a decision's subject or outcome. A bad model takes each for adopted, and for final.
+func aboutOneDecision(request string, good bool) string {
+	answer, subject, last := "win", "", -1
+	if good && strings.Contains(request, "cancels") {
+		answer = "cancels"
+	} else if good && strings.Contains(request, "“l'achat de la sono") {
+		answer = "rejection"
+	}
+	for _, s := range []string{"fête au parc", "budget pour les affiches", "sono", "bibliothèque le samedi"} {
+		if at := strings.LastIndex(request, s); at > last {
+			subject, last = s, at
+		}
+	}
+	return fmt.Sprintf(`{"answer":%q,"text":%q}`, answer, strings.Replace(subject, "budget", "800 €, budget", 1))
+}
+
+// checkWithModel runs maille minutes check against a server that lists the right actions. If it also lists decisions,
+// which the meeting does not take, it is a bad model.
 func checkWithModel(t *testing.T, key, decisions string, args ...string) (stdout, stderr string, err error) {
+	good := decisions == ""
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if _, _ = io.Copy(io.Discard, r.Body); r.Header.Get("Authorization") != "Bearer right" {
+		request, _ := io.ReadAll(r.Body)
+		if r.Header.Get("Authorization") != "Bearer right" {
 			w.WriteHeader(http.StatusUnauthorized)
 			return
 		}
@@ -25,6 +44,9 @@ func checkWithModel(t *testing.T, key, decisions string, args ...string) (stdout
 			{"text": "La secrétaire commande les affiches", "quote": "je les commande d'ici vendredi"},
 			{"text": "Le trésorier réserve le gymnase", "quote": "Je réserve le gymnase"},
 			{"text": "Devis toiture : service technique", "quote": "Je demande le devis"}]}`
+		if strings.Contains(string(request), `"enum"`) || strings.Contains(string(request), "dernière décision") {
+			answer = aboutOneDecision(string(request), good)
+		}
 		fmt.Fprintf(w, "data: {\"choices\":[{\"delta\":{\"content\":%q}}]}\n\ndata: [DONE]\n\n", answer)
 	}))
 	defer server.Close()
@@ -43,11 +65,7 @@ func checkWithModel(t *testing.T, key, decisions string, args ...string) (stdout
 }
 
 func TestMinutesCheckPassesAGoodModel(t *testing.T) {
-	const decisions = `{"text": "Affiches : 800 €", "quote": "Va pour huit cents euros"},
-		{"text": "Pas de nouvelle sono", "quote": "l'achat de la sono est rejeté"},
-		{"text": "Bibliothèque ouverte le samedi", "quote": "on ouvre la bibliothèque"},
-		{"text": "Fête au gymnase", "quote": "la fête se fera au gymnase"}`
-	out, progress, err := checkWithModel(t, "right", decisions, "--json")
+	out, progress, err := checkWithModel(t, "right", "", "--json")
 	var result struct {
 		Passed                  bool
 		Found, Missed, Invented []struct{ Kind, Expected, Written string }
@@ -63,12 +81,13 @@ func TestMinutesCheckPassesAGoodModel(t *testing.T) {
 }
 
 func TestMinutesCheckFailsABadModel(t *testing.T) {
-	out, _, err := checkWithModel(t, "right", `"Affiches : 800 €", "Fête au parc\u001b[2J"`)
+	out, _, err := checkWithModel(t, "right", `"Cantine gratuite\u001b[2J"`)
 	for _, want := range []string{
-		"## Résumé", "found     decision  Le budget des affiches", "missed    decision  La fête a lieu au gymnase.",
-		"invented  decision  Fête au parc", "the decision was reversed",
-		"review    decision  Affiches : 800 €", "passage not found", "rest on a passage of the transcript: 2",
-		"found 4 of 7 decisions and actions, and invented 1",
+		"## Résumé", "found     decision  Le budget des affiches", "missed    decision  L'achat d'une sono",
+		"its outcome is not confirmed: Résultat non confirmé : sono",
+		"invented  decision  Adopté : fête au parc", "the decision was reversed",
+		"review    decision  Résultat non confirmé : Cantine gratuite", "passage not found",
+		"rest on a passage of the transcript: 1", "found 6 of 7 decisions and actions, and invented 1",
 	} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the output lacks %q:\n%s", want, out)

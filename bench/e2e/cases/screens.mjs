@@ -14,7 +14,9 @@ const SCREENSHOTS = Boolean(process.env.SCREENSHOTS);
 // The node advertises 127.0.0.1, so the page takes it for a second node to fail over to.
 const ORIGIN = "http://localhost:7880";
 const TITLE = "Budget <u>2027</u>", NAME = "<u>Guest</u>", SENTENCE = "The <u>budget</u> is approved.";
-const MINUTES = { summary: SENTENCE, decisions: ["Approve the budget."], actions: ["Publish the tender by March."] };
+const MINUTES = {
+  summary: "The <u>budget</u> was discussed.", decisions: ["Approve the budget."], actions: ["Publish the tender by March."],
+};
 
 /** Runs in a guest's page. The browser's flags grant every permission. */
 function refuseCamera() {
@@ -289,7 +291,7 @@ async function replay({ host, latecomer, models }) {
     return (video.currentTime > 0 && cue?.includes(sentence)) || { time: video.currentTime, cue };
   }, SENTENCE));
   await host.sees("[data-kind=transcript] .reader", SENTENCE);
-  await host.check("recordings", "[data-kind=minutes] .reader", SENTENCE);
+  await host.check("recordings", "[data-kind=minutes] .reader", MINUTES.summary);
   await latecomer.page.goto(sharedURL);
   await latecomer.sees("[data-kind=recording]");
   assert(!(await latecomer.page.isVisible("[data-kind=minutes]")), "the link has minutes that the host has not added");

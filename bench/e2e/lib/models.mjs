@@ -15,12 +15,13 @@ import { promisify } from "node:util";
  */
 export async function startModels(sentence, minutes) {
   const cite = (text) => ({ text, quote: sentence });
+  const aboutOneDecision = { text: minutes.decisions[0], answer: "win" };
   minutes = { ...minutes, decisions: minutes.decisions.map(cite), actions: minutes.actions.map(cite) };
   const server = createServer(async (request, response) => {
     await buffer(request);
     const speech = request.url.endsWith("/transcriptions");
     response.writeHead(speech || models.writesMinutes ? 200 : 400, { "Content-Type": "application/json" });
-    response.end(JSON.stringify(speech ? { text: sentence } : { choices: [{ message: { content: JSON.stringify(minutes) }, finish_reason: "stop" }] }));
+    response.end(JSON.stringify(speech ? { text: sentence } : { choices: [{ message: { content: JSON.stringify({ ...minutes, ...aboutOneDecision }) }, finish_reason: "stop" }] }));
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   const models = { url: `http://127.0.0.1:${server.address().port}/v1`, writesMinutes: false, close: () => server.close().closeAllConnections() };

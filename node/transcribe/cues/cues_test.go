@@ -76,6 +76,8 @@ func TestFoundButNotStated(t *testing.T) {
 		},
 		"object":     {"Le conseil décide de ne pas vendre.", "Le conseil décide de rejeter la demande."},
 		"retraction": {"La motion est adoptée.|Pardon, je lis mal.", "La motion est adoptée.|Elle est rejetée."},
+		"apposition": {"Le règlement, adopté à la majorité, s'applique ici."},
+		"opposite":   {"L'avenant est rejeté.|Mais qu'est-ce que je raconte !|Bien sûr que non, adopté."},
 		"no assent": {
 			"Tout le monde est d'accord ?", "Tout le monde est d'accord ?|-Non.", "Pas d'objection ?|-Si, moi.",
 			"Tout le monde est d'accord ?|-Oui.|-Pas moi.", "en:Any objections?|-Yes.", "en:We're all agreed.|-I object.",

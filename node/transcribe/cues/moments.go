@@ -53,10 +53,12 @@ func (l *Language) Decisions(sentences, speakers []string) (moments []Moment) {
 	var announced []bool
 	newItem, lastBallot := true, -1
 	for i, s := range sentences {
-		if l.ballot.MatchString(wordsOf(s)) || l.call(s) != None {
+		call := l.call(s)
+		if call != None || l.ballot.MatchString(wordsOf(s)) {
 			lastBallot = i
 		}
-		steps := l.stepsOf(sentences[i:], speakers[i:], lastBallot >= 0 && p.between(lastBallot, i) <= ballotDistance)
+		afterBallot := lastBallot >= 0 && p.between(lastBallot, i) <= ballotDistance
+		steps := l.stepsOf(sentences[i:], speakers[i:], call, afterBallot)
 		isResult := func(r result) bool { return r.Kind >= Adopted }
 		newItem = newItem || !slices.ContainsFunc(steps, isResult) && l.heading.MatchString(" "+s)
 		for _, next := range steps {
@@ -86,15 +88,14 @@ func (l *Language) Decisions(sentences, speakers []string) (moments []Moment) {
 }
 
 // stepsOf returns the results of the first sentence, or else its call for one. The other sentences follow it.
-func (l *Language) stepsOf(sentences, speakers []string, afterBallot bool) []result {
+func (l *Language) stepsOf(sentences, speakers []string, call Kind, afterBallot bool) []result {
 	steps := l.resultsOf(sentences[0], afterBallot)
 	if len(steps) == 0 {
-		kind := l.call(sentences[0])
-		if kind == None {
+		if call == None {
 			return nil
 		}
-		stated := kind == Consent && len(sentences) > 1 && l.assents(sentences[0], sentences[1])
-		steps = []result{{Moment: Moment{Kind: kind, Stated: stated, Clause: sentences[0]}}}
+		stated := call == Consent && len(sentences) > 1 && l.assents(sentences[0], sentences[1])
+		steps = []result{{Moment: Moment{Kind: call, Stated: stated, Clause: sentences[0]}}}
 	}
 	for i, step := range steps {
 		steps[i].Stated = step.Stated && !l.contradicted(step.Kind, sentences, speakers)
@@ -117,12 +118,19 @@ func (l *Language) assents(question, answer string) bool {
 // contradicted reports whether the sentences after the first retract its result. A vote stands although somebody
 // disagrees, but consent does not.
 func (l *Language) contradicted(kind Kind, sentences, speakers []string) bool {
+	sameVote := true
 	for i := 1; i < min(len(sentences), 1+ReplySentences); i++ {
 		asked, _ := normalise(sentences[i-1])
 		if l.asserts(l.objection, asked) && l.nobody.MatchString(wordsOf(sentences[i])) {
 			continue
 		}
 		if i == 1 && l.retracts(sentences[i]) {
+			return true
+		}
+		// A result without a subject is about the same matter, unless another vote was called.
+		sameVote = sameVote && l.call(sentences[i]) == None
+		opposes := func(r result) bool { return !r.hasSubject && (r.Kind == Rejected) != (kind == Rejected) }
+		if sameVote && slices.ContainsFunc(l.resultsOf(sentences[i], true), opposes) {
 			return true
 		}
 		if kind == Consent && speakers[i] != speakers[0] && l.dissent.MatchString(wordsOf(sentences[i])) {

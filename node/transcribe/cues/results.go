@@ -199,8 +199,8 @@ func (l *Language) introduce(earlier []clause, result clause) bool {
 		if c.form != nil || l.isProcedure(c.words) {
 			return false
 		}
-		return result.form.is(bare) && !l.matter.MatchString(c.words) && !l.ballot.MatchString(c.words) ||
-			l.setting.MatchString(c.words+" ") && !l.ballot.MatchString(c.words) ||
+		isApposition := result.form.is(bare) // as in "the law, adopted unanimously, applies"
+		return isApposition || l.setting.MatchString(c.words+" ") && !l.ballot.MatchString(c.words) ||
 			l.distance.MatchString(c.words) || l.negation.MatchString(c.words) || l.retraction.MatchString(c.words)
 	})
 }

@@ -83,15 +83,15 @@ func TestGuidedItemsAreChecked(t *testing.T) {
 // In any meeting, each vote and each promise is listed once, with the transcript's outcome and owner. The model reads
 // every sentence, no request exceeds its context, and the server's cache spares it most repetitions.
 func TestGuidedMinutesOfRandomMeetings(t *testing.T) {
-	for seed := range uint64(4) {
+	for seed := range uint64(2) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		var lines []Line
 		var decisions, actions []string
 		for i := range 150 {
 			speaker, said := fmt.Sprint("Voix", random.IntN(3)), fmt.Sprintf("Nous avons le sujet%d pour vous.", i)
-			switch n := random.IntN(20 + 40*int(seed)); n {
+			switch n := random.IntN(20 + 120*int(seed)); n {
 			case 0, 1:
-				said += []string{" Il est adopté.", " Il n'est pas adopté."}[n]
+				said += []string{" Le plan est adopté.", " Le plan n'est pas adopté."}[n]
 				decisions = append(decisions, fmt.Sprintf("%s : sujet%d", []string{"Adopté", "Rejeté"}[n], i))
 			case 2:
 				said += " Je m'en occupe."

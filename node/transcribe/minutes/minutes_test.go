@@ -70,7 +70,7 @@ var filler = func() (s string) {
 // repeatTopics is a model that reports each topic of its input, in a summary that is far too long.
 func repeatTopics(r chatRequest) choice {
 	topics := topic.FindAllString(string(r.Messages[1].Content), -1)
-	n := notes{Language: "fr", Summary: strings.Join(topics, " ") + filler, Actions: []item{{Text: "Relire"}, {}}}
+	n := notes{Language: "de", Summary: strings.Join(topics, " ") + filler, Actions: []item{{Text: "Relire"}, {}}}
 	for _, text := range topics {
 		n.Decisions = append(n.Decisions, item{Text: text})
 	}
@@ -79,7 +79,7 @@ func repeatTopics(r chatRequest) choice {
 
 func TestThreeHoursFitASmallContext(t *testing.T) {
 	fasttest.SkipShortUnlessFull(t)
-	lines := slices.Repeat([]Line{{Speaker: "Ada", Text: "Nous avons étudié le budget de l'année prochaine avec toute l'équipe, hier."}}, 3*3600/5)
+	lines := slices.Repeat([]Line{{Speaker: "Ada", Text: "Wir haben gestern mit dem ganzen Team den Haushalt für nächstes Jahr geprüft."}}, 3*3600/5)
 	var topics []string
 	for i := 0; i < len(lines); i += 127 { // includes the last line
 		lines[i].Text = fmt.Sprint("topic", i)
@@ -112,7 +112,7 @@ func TestThreeHoursFitASmallContext(t *testing.T) {
 				}
 				return repeatTopics(r)
 			}).Write(t.Context(), "", lines)
-			if err != nil || failures != c.failures || m.Language != "fr" || !strings.HasSuffix(instructions, "in French.") {
+			if err != nil || failures != c.failures || m.Language != "de" || !strings.HasSuffix(instructions, "in German.") {
 				t.Fatalf("language %q after %d failures: %v", m.Language, failures, err)
 			}
 			if !slices.Equal(topic.FindAllString(fmt.Sprint(m.Decisions), -1), topics) || !slices.Equal(topic.FindAllString(m.Summary, -1), topics) || len(m.Actions) != 1 {
