@@ -16,7 +16,7 @@ import (
 
 // aboutOneDecision answers a request for a decision's subject or outcome. A bad model takes each for adopted, and for final.
 func aboutOneDecision(request string, good bool) string {
-	answer, subject, last := "win", "", -1
+	answer, subject, last := "win", "la fête", -1
 	if good && strings.Contains(request, "cancels") {
 		answer = "cancels"
 	} else if good && strings.Contains(request, "“l'achat de la sono") {

@@ -32,7 +32,8 @@ func TestSentences(t *testing.T) {
 		},
 		Rejected: {
 			"L'amendement est rejeté.", "Le budget n'est pas adopté.", "La proposition n'est donc pas retenue.",
-			"L'amendement n° 3 est rejeté.", "en:The motion fails.", "en:The amendment is not carried.",
+			"L'amendement n° 3 est rejeté.", "À l'unanimité, le conseil rejette la demande.",
+			"en:The motion fails.", "en:The amendment is not carried.",
 		},
 		Consent: {
 			"Pas d'objection ?|-Non.", "Tout le monde est d'accord ?|-Oui.", "Pas d'objection ?|Très bien.",
@@ -78,6 +79,8 @@ func TestFoundButNotStated(t *testing.T) {
 		"retraction": {"La motion est adoptée.|Pardon, je lis mal.", "La motion est adoptée.|Elle est rejetée."},
 		"apposition": {"Le règlement, adopté à la majorité, s'applique ici."},
 		"opposite":   {"L'avenant est rejeté.|Mais qu'est-ce que je raconte !|Bien sûr que non, adopté."},
+		"reading":    {"Je vous lis la lettre.|La motion est adoptée."},
+		"no vote":    {"en:Yes, approved, and a pony for each of us."},
 		"no assent": {
 			"Tout le monde est d'accord ?", "Tout le monde est d'accord ?|-Non.", "Pas d'objection ?|-Si, moi.",
 			"Tout le monde est d'accord ?|-Oui.|-Pas moi.", "en:Any objections?|-Yes.", "en:We're all agreed.|-I object.",

@@ -77,6 +77,7 @@ var english = &Language{
 		therefore: anyOf(enTherefore, `so|then|in that case|ok|okay|right|good|great`),
 		ballot:    anyOf(`votes?|voted|ballot|in favou?r|against|opposed|abstentions?|unanimous(?:ly)?|show of hands`),
 		negation:  anyOf(`no|not|t|none|nothing|neither|nor|never|nobody`),
+		quoting:   anyOf(`reading (?:from|out)|i (?:ll |will )?read|quote|unquote|extract`),
 		refusal:   anyOf(`reject|refuse|decline|against|defer|postpone`),
 		distance: anyOf(
 			`if|when|whenever|once|until|unless|whether|provided|providing|assuming|subject to|pending|in principle`,

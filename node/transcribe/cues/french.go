@@ -87,6 +87,7 @@ var french = &Language{
 		ballot: anyOf(`voix|votes?|votons|votants|scrutin|abstentions?|unanimite|majorite|main levee`,
 			`qui est (?:pour|contre)`, `pour (?:\w+ ){1,3}contre`, `^(?:pour|contre)$`),
 		negation: anyOf(`ne|n [a-z]+|ni|pas|aucune?|rien|jamais|nul|nulle|personne`),
+		quoting:  anyOf(`je (?:vous )?(?:lis|relis|cite)|citation|extrait`),
 		refusal:  anyOf(`rejeter|refuser|repousser|ecarter|renoncer|reporter|ajourner|surseoir`),
 		distance: anyOf(
 			`si|s ils?|quand|lorsque?|(?:une fois|des|tant|pourvu|a moins) qu\w*|sous reserve|a condition|sauf`,

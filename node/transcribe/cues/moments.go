@@ -59,6 +59,10 @@ func (l *Language) Decisions(sentences, speakers []string) (moments []Moment) {
 		}
 		afterBallot := lastBallot >= 0 && p.between(lastBallot, i) <= ballotDistance
 		steps := l.stepsOf(sentences[i:], speakers[i:], call, afterBallot)
+		for j := range steps {
+			around := sentences[max(i-ReplySentences, 0):min(i+2, len(sentences))]
+			steps[j].Stated = steps[j].Stated && !l.quoting.MatchString(wordsOf(strings.Join(around, " ")))
+		}
 		isResult := func(r result) bool { return r.Kind >= Adopted }
 		newItem = newItem || !slices.ContainsFunc(steps, isResult) && l.heading.MatchString(" "+s)
 		for _, next := range steps {

@@ -43,6 +43,8 @@ type grammar struct {
 	therefore, ballot *regexp.Regexp
 	// distance moves a statement away from here and now: a condition, a doubt, a habit, another time, or a report.
 	distance, negation, subordinate *regexp.Regexp
+	// quoting starts or ends the reading of a document, which can span sentences.
+	quoting *regexp.Regexp
 	// refusal is a negation by meaning, as in "decides to reject".
 	refusal *regexp.Regexp
 	// setting starts a place or a time before a result, and complement a detail after one, such as "as amended".
@@ -142,6 +144,13 @@ func (l *Language) resultsOf(sentence string, afterBallot bool) (results []resul
 	for i, c := range clauses {
 		if c.form == nil || question && i == len(clauses)-1 || c.form.is(concludes) && !concluding {
 			continue
+		}
+		isVerdict := func(c clause) bool { return c.form != nil && !l.isProcedure(c.words) }
+		if c.form.kind == Adopted && !isVerdict(c) && slices.ContainsFunc(clauses, isVerdict) {
+			continue // "unanimously" is the other result's tally
+		}
+		if c.form.is(bare) && c.form.kind >= Adopted && !afterBallot {
+			stated = stated && !slices.ContainsFunc(clauses[i+1:], func(c clause) bool { return !l.isProcedure(c.words) })
 		}
 		shaped := l.isAnnouncement(clauses[:i+1], afterBallot) && (afterBallot || !c.form.is(needsBallot))
 		if !shaped && c.form.is(ambiguous) {
