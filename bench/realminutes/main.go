@@ -22,7 +22,8 @@
 //
 // With -sentences it only runs the two checks of an outcome, and scores them. Each file in testdata has 60 short
 // exchanges in French and English. A language model wrote and labelled them without seeing package cues, so they are
-// model-labelled. The checks were tuned on tuning.json only.
+// model-labelled. The checks were tuned on tuning.json, and corrected for the errors of each blind file after its
+// first run, so a further blind measurement needs new sentences.
 //
 // # Scoring
 //
