@@ -67,6 +67,17 @@ func (s Scopes) reserves(preset string) bool {
 	return s.first(func(sc Scope) bool { return matchesAny(sc.Presets, preset) }) != nil
 }
 
+// ScopeOfRoom returns the name of a room's current scope, or "".
+func (c *Config) ScopeOfRoom(room string) string {
+	if scope := c.Current().Scopes.OfRoom(room); scope != nil {
+		return scope.Name
+	}
+	return ""
+}
+
+// NumScopes returns the current number of scopes.
+func (c *Config) NumScopes() int { return len(c.Current().Scopes) }
+
 // CheckKeyName returns an error if there are scopes, but neither they nor unscoped_keys name an API key.
 func (c Config) CheckKeyName(key string) error {
 	if len(c.Scopes) == 0 || c.Scopes.OfKey(key) != nil || matchesAny(c.UnscopedKeys, key) {

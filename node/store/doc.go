@@ -15,6 +15,8 @@
 // visible while Raft is unavailable, and lets a peer commit a provisional entry whose writer has failed. A write
 // therefore costs one message per node and one Raft command. If two nodes Put the same key, the later write wins.
 //
+// A table that rooms write to is a RoomTable (roomtable.go), which divides its quota between rooms and applications.
+//
 // # Leases
 //
 //   - lease.go: Lease.Claim chooses one node for a single task, such as an ACME order.

@@ -17,6 +17,7 @@ type index struct {
 	labelsOf   func(value []byte) []string // nil if the table has no labels
 	unit       *fault.Unit                 // runs labelsOf and the watchers
 	watchers   []func(id string)
+	tally      *tally // nil unless the table is a RoomTable
 	byKey      *iradix.Tree[*indexed]
 	byLabel    *iradix.Tree[*indexed] // keys come from labelKey
 	bytes      int
@@ -26,6 +27,7 @@ type index struct {
 type indexed struct {
 	*meshpb.Entry
 	labels []string
+	owner  *roomUsage // nil unless the entry is in the index's tally
 }
 
 // labelKey joins a label and a key with a separator byte that never occurs in valid UTF-8.
@@ -49,6 +51,9 @@ func (t *index) set(key string, e *meshpb.Entry) bool {
 	}
 	if old != nil {
 		t.bytes -= entrySize(old.Entry)
+		if old.owner != nil {
+			t.tally.add(old.owner, Amount{-1, -entrySize(old.Entry)})
+		}
 		t.byKey, _, _ = t.byKey.Delete([]byte(key))
 		for _, label := range old.labels {
 			t.byLabel, _, _ = t.byLabel.Delete(labelKey(label, key))
@@ -58,6 +63,12 @@ func (t *index) set(key string, e *meshpb.Entry) bool {
 		next := &indexed{Entry: e}
 		if t.labelsOf != nil {
 			_ = t.unit.Do(func() { next.labels = t.labelsOf(e.Value) })
+		}
+		if t.tally != nil {
+			var room string
+			_ = t.unit.Do(func() { room = t.tally.roomOf(key, e.Value) })
+			next.owner = t.tally.usageOf(room)
+			t.tally.add(next.owner, Amount{1, entrySize(e)})
 		}
 		t.bytes, t.earliestMs = t.bytes+entrySize(e), min(t.earliestMs, e.ExpiresMs)
 		t.byKey, _, _ = t.byKey.Insert([]byte(key), next)

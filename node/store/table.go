@@ -128,6 +128,18 @@ func (t *Table[M]) Len() int {
 // Entries returns all entries with their versions, for Merge on another node. They must not be modified.
 func (t *Table[M]) Entries() []*meshpb.Entry { return t.entries("") }
 
+// EntriesOf is like Entries, for those of some IDs that exist.
+func (t *Table[M]) EntriesOf(ids ...string) (out []*meshpb.Entry) {
+	t.store.mu.Lock()
+	defer t.store.mu.Unlock()
+	for _, id := range ids {
+		if e := t.index.get(t.index.kind.Prefix + id); e != nil {
+			out = append(out, e.Entry)
+		}
+	}
+	return out
+}
+
 func (t *Table[M]) entries(prefix string) []*meshpb.Entry {
 	t.store.mu.Lock()
 	tree := t.index.byKey
