@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/api"
 	"maille/node/cluster"
 	"maille/placement/state"
 	"maille/proto/livekit"
@@ -166,16 +167,28 @@ func askInTurn(
 	return false, err
 }
 
+// targets returns the instance of a room that a call concerns, and the nodes to ask.
+func (d dispatcher) targets(ctx context.Context, name string) (*meshpb.Room, []string, error) {
+	if here := d.service.Find(name); here != nil && api.IsOnThisNode(ctx) {
+		return &meshpb.Room{Name: name, Epoch: here.Epoch()}, []string{d.cluster().Self()}, nil
+	}
+	record, err := d.record(ctx, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	return record, d.nodesOf(record), nil
+}
+
 // callOccupied is like forward, for a call that concerns a participant and so fails if the room is empty.
 func (d dispatcher) callOccupied(ctx context.Context, room string, c call) error {
-	record, err := d.record(ctx, room)
+	record, nodes, err := d.targets(ctx, room)
 	if err != nil {
 		return err
 	}
 	if to, moves := c.request.(interface{ GetDestinationRoom() string }); moves && !validName(to.GetDestinationRoom()) {
 		return status.Errorf(codes.InvalidArgument, "destination_room must be 1 to %d bytes long", state.MaxName)
 	}
-	open, err := d.forward(ctx, record, c)
+	open, err := d.forwardTo(ctx, nodes, record, c)
 	if err == nil && !open {
 		return status.Errorf(codes.NotFound, "participant does not exist: room %q is empty", record.Name)
 	}

@@ -3,6 +3,7 @@ package rooms
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -104,6 +105,9 @@ func (r routes) commitMetadata(ctx context.Context, record *meshpb.Room, metadat
 func (r routes) participants(
 	ctx context.Context, l *livekit.ListParticipantsRequest,
 ) (*livekit.ListParticipantsResponse, error) {
+	if api.IsOnThisNode(ctx) {
+		return r.participantsHere(ctx, l)
+	}
 	out := new(livekit.ListParticipantsResponse)
 	record := r.find(ctx, l.Room)
 	if record == nil {
@@ -126,6 +130,24 @@ func (r routes) participants(
 		}
 		out.Participants = append(out.Participants, page.Participants...)
 	}
+}
+
+// participantsHere lists the participants that this node knows. It has none of a room that is not open here.
+func (r routes) participantsHere(
+	ctx context.Context, l *livekit.ListParticipantsRequest,
+) (*livekit.ListParticipantsResponse, error) {
+	here := r.service.Find(l.Room)
+	if here == nil {
+		return new(livekit.ListParticipantsResponse), nil
+	}
+	out, err := here.API.ListParticipants(ctx, l)
+	if errors.Is(err, room.ErrNotExecuted) {
+		return new(livekit.ListParticipantsResponse), nil
+	}
+	if _, incomplete := errors.AsType[*room.IncompleteError](err); err != nil && !incomplete {
+		return nil, err
+	}
+	return proto.CloneOf(out), nil // the roster shares its messages
 }
 
 // remove implements RemoveParticipant. An explicit revoke_token_ts also applies to a participant who is not in the
