@@ -51,7 +51,8 @@ func (s *Service) EnforceDue(ctx context.Context, wg *sync.WaitGroup, now time.T
 func (s *Service) enforceLocally(ctx context.Context, room string) (occupied bool, err error) {
 	id, _ := directory.MeetingID(room)
 	m := s.api.Directory.Get(id)
-	all, err := s.opts.Rooms.Seated(ctx, room)
+	here := api.OnThisNode(ctx)
+	all, err := s.opts.Rooms.Seated(here, room)
 	if err != nil {
 		return true, err
 	}
@@ -61,9 +62,9 @@ func (s *Service) enforceLocally(ctx context.Context, room string) (occupied boo
 	switch stateOf(m, m == nil && s.api.Directory.Deleted(id), all, local) {
 	case roomRunning:
 		s.watched.setSignIns(room, s.signInsOf(m, local))
-		err = cmp.Or(s.enforce(ctx, m, local), s.opts.Occupied(ctx, m, room, local))
+		err = cmp.Or(s.enforce(here, m, local), s.opts.Occupied(ctx, m, room, local))
 	case roomOver:
-		err = s.clear(ctx, id, room, local)
+		err = s.clear(here, id, room, local)
 	}
 	return len(local) > 0, err
 }
