@@ -3,6 +3,7 @@ package config
 import (
 	"net/url"
 	"strings"
+	"time"
 )
 
 // OIDC configures sign-in by OpenID Connect. It is enabled if Issuer is set.
@@ -30,6 +31,19 @@ const (
 	StandardOIDC = "standard"
 	ProConnect   = "proconnect"
 )
+
+// proConnectSignInLife is the default for ProConnect, which sends no back-channel logout. It is not shorter, because a
+// host whose sign-in lapses during a long meeting has to sign in again.
+const proConnectSignInLife = 4 * time.Hour
+
+// SignInLife returns how long a user stays signed in.
+func (c *Config) SignInLife() time.Duration {
+	o := c.Meetings.OIDC
+	if o.Profile == ProConnect && c.origin["meetings.oidc.session_s"] == "" && o.SessionS == defaultMeetings.OIDC.SessionS {
+		return proConnectSignInLife
+	}
+	return time.Duration(o.SessionS) * time.Second
+}
 
 var signInFields = []Field{
 	{
@@ -66,7 +80,7 @@ var signInFields = []Field{
 	},
 	{
 		Key: "meetings.oidc.session_s", Example: "43200", ptr: func(c *Config) any { return &c.Meetings.OIDC.SessionS },
-		Doc: "Seconds for which a user stays signed in.",
+		Doc: "Seconds for which a user stays signed in. Unless it is set, the profile proconnect uses 14400.",
 	},
 	{
 		Key: "meetings.oidc.creator_domains", Example: "[example.org]", ptr: func(c *Config) any { return &c.Meetings.OIDC.CreatorDomains },

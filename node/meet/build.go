@@ -48,6 +48,7 @@ func New(d feature.Deps, o Options) *Service {
 	s.buildActivities(rooms)
 	s.buildCall(rooms)
 	s.buildRecords(rooms)
+	s.serveDisconnects()
 
 	o.Files.Manage(files.Manager{Retention: s.files.Retention, Deleted: s.files.Deleted, CatchUp: o.CatchUp})
 	d.Events.Subscribe(s.observe)
@@ -78,8 +79,7 @@ func newRouter(d *feature.Deps, catchUp func() bool, audit func(api.Call)) *weba
 		Config: &d.Config, Log: d.Log, Store: d.Store, HTTP: d.HTTP, Now: d.Cluster.Now, Origin: rt.Origin,
 		Dial: destination.InUnit(d.Faults.Unit(fault.Service, nil), d.Net.DialContext),
 	})
-	sessionLife := time.Duration(d.Config.Meetings.OIDC.SessionS) * time.Second
-	rt.Checker = credentials.Checker{SignIn: signIn, UserPassLife: min(credentials.PassLife, sessionLife)}
+	rt.Checker = credentials.Checker{SignIn: signIn, UserPassLife: min(credentials.PassLife, d.Config.SignInLife())}
 	rt.User, rt.Limits = signIn.User, webapi.NewLimits(d.Cluster.Now, rt.Metrics)
 	return rt
 }

@@ -30,5 +30,5 @@
 //
 // This package manages the meetings themselves, for owners (owner.go, organisers.go), applications (application.go) and
 // operators (operator.go, package helpdesk). Meetings (package directory) are committed through Raft. Decisions are
-// provisional writes, which need no quorum.
+// provisional writes, which need no quorum. disconnect.go confirms that a sign-out or a revoked link has ended its calls.
 package meet

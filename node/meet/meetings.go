@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"maille/node/api"
+	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
 	"maille/node/meet/webapi"
 	"maille/proto/livekit"
@@ -36,6 +37,12 @@ func (s *Service) parseAccess(name string) (meetpb.Access, error) {
 	default:
 		return access, nil
 	}
+}
+
+// IssuesTokens reports whether the service issues the tokens of a participant, which then last only minutes.
+func IssuesTokens(room, identity string) bool {
+	_, isMeeting := directory.MeetingID(room)
+	return isMeeting && credentials.ParseAttendee(identity) != ""
 }
 
 func guestPath(m *meetpb.Meeting) string { return HomePath + m.Id + "/" + directory.LinkKey(m) }
@@ -74,24 +81,25 @@ func (s *Service) create(ctx context.Context, m *meetpb.Meeting, q creation) (_ 
 	return m, nil
 }
 
+// revoke also returns the meeting with an error, if its link is revoked but a call may continue.
 func (s *Service) revoke(ctx context.Context, old *meetpb.Meeting) (*meetpb.Meeting, error) {
 	m, err := s.api.Directory.Revoke(ctx, old)
-	if err == nil {
-		s.closeRooms(ctx, m.Id)
+	if err != nil {
+		return nil, err
 	}
-	return m, err
+	return m, s.endRounds(ctx, m.Id, m.Round)
 }
 
 func (s *Service) remove(ctx context.Context, m *meetpb.Meeting) error {
 	if err := s.api.Directory.Delete(ctx, m); err != nil {
 		return err
 	}
-	s.closeRooms(ctx, m.Id)
+	err := s.endRounds(ctx, m.Id, afterAllRounds)
 	s.attendance.Erase(m.Id)
 	s.groups.Erase(m.Id)
 	s.polls.Erase(m.Id)
 	s.councils.Erase(m.Id)
-	return s.opts.Files.DeleteAll(directory.RoomName(m.Id))
+	return cmp.Or(s.opts.Files.DeleteAll(directory.RoomName(m.Id)), err)
 }
 
 // closeRooms releases the decisions of a round that is over, disconnects its participants, and reports whether it

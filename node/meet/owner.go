@@ -175,6 +175,9 @@ func (s *Service) revokeOwn(c *webapi.Call) (any, error) {
 		return nil, err
 	}
 	m, err := s.revoke(c.Ctx, c.Meeting)
+	if m != nil && m.Owner == "" { // even with an error, because the old host link no longer works
+		s.api.RememberHost(c, m)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -187,7 +190,6 @@ func (s *Service) revokeOwn(c *webapi.Call) (any, error) {
 	v.Pass = c.Pass.Sign(m)
 	if m.Owner == "" {
 		v.HostPath = hostPath(m)
-		s.api.RememberHost(c, m)
 	}
 	return v, nil
 }

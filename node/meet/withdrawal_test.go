@@ -32,7 +32,7 @@ func TestSignOutEndsOlderPasses(t *testing.T) {
 		}
 		old := issue()
 		for user, code := range []string{"", "bad_pass"} {
-			if err := f.api.Checker.SignIn.SignOut([]string{"id-bob", "id-ann"}[user]); err != nil {
+			if err := f.api.Checker.SignIn.SignOut(t.Context(), []string{"id-bob", "id-ann"}[user]); err != nil {
 				t.Fatal(err)
 			}
 			f.expect(code, old, state, "")

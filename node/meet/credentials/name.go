@@ -3,6 +3,7 @@ package credentials
 import (
 	"strings"
 
+	"maille/node/meet/names"
 	"maille/node/meet/rights"
 	"maille/node/web"
 	"maille/proto/livekit"
@@ -17,6 +18,18 @@ func (p Pass) DisplayName() string {
 		return p.Name
 	}
 	return web.LanguageOf(p.Language).Text("guestName", "{name}", p.Name)
+}
+
+// HideAddress returns a participant's name without the email address that v1.4.0 and earlier can have given a signed-in
+// user, and removes it from the attributes too.
+func HideAddress(name string, attributes map[string]string) string {
+	if attributes[livekit.AffiliationAttribute] == "" {
+		return name
+	}
+	if plain, ok := attributes[livekit.NameAttribute]; ok {
+		attributes[livekit.NameAttribute] = names.WithoutAddress(plain)
+	}
+	return names.WithoutAddress(name)
 }
 
 // CallerName returns the name in the room of a phone caller whom a host names, such as "Ann (Phone 3602)".

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"maille/node/meet/directory"
+	"maille/node/meet/names"
 	"maille/node/meet/rights"
 	meetpb "maille/proto/meet"
 )
@@ -67,6 +68,9 @@ func VerifyPass(m *meetpb.Meeting, text string, now time.Time) (p Pass, err erro
 	b, err := base64.RawURLEncoding.DecodeString(payload)
 	if err != nil || json.Unmarshal(b, &p) != nil || now.Unix() >= p.ExpiresS {
 		return Pass{}, ErrExpired
+	}
+	if p.Verified {
+		p.Name = names.WithoutAddress(p.Name) // v1.4.0 and earlier put addresses there
 	}
 	return p, nil
 }

@@ -74,6 +74,7 @@ func Grant(claims *auth.Claims, c rights.Controls, s rights.Standing) {
 	permission := claims.Video.Permission()
 	Permit(permission, c, s)
 	claims.Video.SetPermission(permission)
+	claims.Name = HideAddress(claims.Name, claims.Attributes)
 	Describe(claims.Attributes, c, s)
 	DropLoweredHand(claims.Attributes, s)
 	if c.InForce(s.Hand) {

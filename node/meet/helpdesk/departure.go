@@ -13,7 +13,6 @@ import (
 	"maille/node/api"
 	"maille/node/meet/directory"
 	adminpb "maille/proto/admin"
-	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
 
@@ -84,20 +83,9 @@ func (d *Desk) SignOutUser(ctx context.Context, q *adminpb.UserRequest) (*adminp
 	return r, d.signOut(ctx, r)
 }
 
-// signOut also disconnects the calls that it knows, because nodes of v1.1.0 do not do that by themselves.
 func (d *Desk) signOut(ctx context.Context, r *adminpb.UserReport) error {
-	if err := d.SignIn.SignOut(r.User.Id); err != nil {
-		return unfinished("end the user's sign-ins", err)
-	}
-	for _, s := range r.Sessions {
-		if !s.Live {
-			continue
-		}
-		_, err := api.RemoveParticipant.Call(api.OnBehalfOf(ctx, "operator", ""), d.Call,
-			&livekit.RoomParticipantIdentity{Room: s.Room, Identity: s.Identity})
-		if err != nil && status.Code(err) != codes.NotFound {
-			return unfinished("disconnect a call", err)
-		}
+	if err := d.SignIn.SignOut(ctx, r.User.Id); err != nil {
+		return unfinished("end the user's sign-ins and calls", err)
 	}
 	return nil
 }

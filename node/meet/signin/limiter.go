@@ -17,6 +17,8 @@ const (
 	trackedAddresses = 50_000
 	// redeemLimit caps the sign-ins that wait for a slow provider.
 	redeemLimit = 512
+	// repeatRate, per second, and repeatBurst limit the sign-outs that one user repeats.
+	repeatRate, repeatBurst = 1, 5
 	// logRate, per second, and logBurst limit the log lines about failed attempts, which anyone can cause.
 	logRate, logBurst = 1, 20
 )
@@ -24,6 +26,7 @@ const (
 // limiter keeps anonymous clients from flooding the provider or the log through this node.
 type limiter struct {
 	addresses *leaky.Keyed
+	repeats   *leaky.Keyed // by user
 	logged    *leaky.Limiter
 	redeeming *semaphore.Weighted
 }
@@ -31,6 +34,7 @@ type limiter struct {
 func newLimiter() limiter {
 	return limiter{
 		addresses: &leaky.Keyed{Rate: redeemRate, Burst: redeemBurst, MaxKeys: trackedAddresses},
+		repeats:   &leaky.Keyed{Rate: repeatRate, Burst: repeatBurst, MaxKeys: trackedAddresses},
 		logged:    &leaky.Limiter{Rate: logRate, Burst: logBurst},
 		redeeming: semaphore.NewWeighted(redeemLimit),
 	}
@@ -45,5 +49,7 @@ func (l limiter) acquire(address string, now time.Time) bool {
 }
 
 func (l limiter) release() { l.redeeming.Release(1) }
+
+func (l limiter) mayRepeat(user string, now time.Time) bool { return l.repeats.Take(user, now) }
 
 func (l limiter) mayLog(now time.Time) bool { return l.logged.Take(now) }

@@ -14,6 +14,7 @@ import (
 
 	"maille/node/store"
 	adminpb "maille/proto/admin"
+	meshpb "maille/proto/mesh"
 )
 
 // This file implements OpenID Connect Back-Channel Logout 1.0. A logout is stored as an entry of its own, because the
@@ -92,13 +93,15 @@ func (s sessions) loggedOut(session string) bool {
 	return false
 }
 
-// logOut needs no quorum. It also revokes each session that it can find, which is all that v1.3.0 understands, and
-// which works while the table of logouts is full.
-func (s sessions) logOut(l logout) (err error) {
+// logOut needs no quorum, and returns the entries that record the logout. It also revokes each session that it can find,
+// which is all that v1.3.0 understands, and which works while the table of logouts is full.
+func (s sessions) logOut(l logout) (entries []*meshpb.Entry, err error) {
+	var keys []string
 	if l.user != "" {
 		for _, row := range s.hashes.List(l.user + "/") {
 			if isLive(row.Value.Value) && l.ends(row.ID) {
 				s.revoke(row.ID)
+				keys = append(keys, row.ID)
 			}
 		}
 	}
@@ -107,7 +110,7 @@ func (s sessions) logOut(l logout) (err error) {
 			err = cmp.Or(err, s.logouts.Put(subject, wrapperspb.Int64(l.issued.Unix())))
 		}
 	}
-	return err
+	return append(s.hashes.EntriesOf(keys...), s.logouts.EntriesOf(l.subjects()...)...), err
 }
 
 // backChannelLogout answers 400 to any failure, as section 2.8 requires. It has no limit per address, because behind a
@@ -138,7 +141,8 @@ func (s *Service) applyLogout(ctx context.Context, token string) (genuine bool, 
 	if err != nil {
 		return genuine, err
 	}
-	return true, s.sessions.logOut(l)
+	entries, err := s.sessions.logOut(l)
+	return true, cmp.Or(err, s.endCalls(ctx, entries))
 }
 
 // failedLogout is one that the provider has sent, or may have. Without a retry, only an operator can end its sessions.

@@ -190,7 +190,8 @@ func TestRefusedLogout(t *testing.T) {
 		{"another event", with("events", claims{"other": claims{}}), true},
 		{"a nonce", with("nonce", "1"), true},
 		{"nobody", with("sub", nil), true},
-		{"no expiry", with("exp", nil), true},
+		{"expired", with("exp", 1), true},
+		{"no ID", with("jti", nil), true},
 		{"no issue time", with("iat", nil), true},
 		{"from the future", func(f *fixture) string { return with("iat", time.Now().Unix()+3600)(f) }, true},
 	} {

@@ -19,25 +19,51 @@ import (
 // for every bad signature, and anyone can send a logout token.
 const keyFetchRate, keyFetchBurst = 1, 5
 
-// verifyLogout follows Back-Channel Logout, 2.6. go-oidc checks the signature, the issuer, the audience, the expiry,
-// the event, and that there is no nonce. genuine reports whether the provider has signed the token as an event.
+// logoutEvent is the member of the claim events that makes a token a logout token.
+const logoutEvent = "http://schemas.openid.net/event/backchannel-logout"
+
+// verifyLogout follows Back-Channel Logout, 2.6. go-oidc checks the signature, the issuer and the audience. Its
+// VerifyLogout would require exp, which only the errata of 2023 have added, and which LemonLDAP::NG omits. genuine reports
+// whether the provider has signed the token as an event.
 func (p *provider) verifyLogout(ctx context.Context, raw string) (l logout, genuine bool, err error) {
 	keys := &logoutKeys{provider: p}
 	token, err := oidc.NewVerifier(p.cfg.Issuer, keys, &oidc.Config{
-		ClientID: p.cfg.ClientID, SupportedSigningAlgs: algorithms,
-		Now: func() time.Time { return time.Now().Add(-tokenAgeLimit) }, // a token expires within two minutes
-	}).VerifyLogout(ctx, raw)
+		ClientID: p.cfg.ClientID, SupportedSigningAlgs: algorithms, SkipExpiryCheck: true,
+	}).Verify(ctx, raw)
+	var c claims
+	if err == nil {
+		err = token.Claims(&c)
+	}
+	if err == nil {
+		err = checkLogout(token, c, time.Now())
+	}
 	if err != nil {
 		return logout{}, keys.signedEvent, cmp.Or(keys.outage, err)
 	}
-	if time.Since(token.IssuedAt).Abs() > tokenAgeLimit {
-		return logout{}, true, fmt.Errorf("the logout token was issued at %v", token.IssuedAt.UTC())
-	}
-	l = logout{providerSession: providerSessionID(p.cfg.Issuer, token.SessionID), issued: token.IssuedAt}
+	l = logout{providerSession: providerSessionID(p.cfg.Issuer, c.text("sid")), issued: token.IssuedAt}
 	if token.Subject != "" {
 		l.user = userID(p.cfg.Issuer, token.Subject)
 	}
 	return l, true, nil
+}
+
+func checkLogout(token *oidc.IDToken, c claims, now time.Time) error {
+	events, _ := c["events"].(map[string]any)
+	_, isLogout := events[logoutEvent]
+	_, hasNonce := c["nonce"]
+	switch {
+	case !isLogout || hasNonce:
+		return errors.New("the token lacks the logout event, or has a nonce")
+	case c.text("jti") == "":
+		return errors.New("the logout token has no jti")
+	case token.Subject == "" && c.text("sid") == "":
+		return errors.New("the logout token has neither sub nor sid")
+	case now.Sub(token.IssuedAt).Abs() > tokenAgeLimit:
+		return fmt.Errorf("the logout token was issued at %v", token.IssuedAt.UTC())
+	case c["exp"] != nil && now.Sub(token.Expiry) > tokenAgeLimit:
+		return fmt.Errorf("the logout token expired at %v", token.Expiry.UTC())
+	}
+	return nil
 }
 
 // logoutKeys verifies one logout token, and keeps what go-oidc's error does not tell.

@@ -73,8 +73,8 @@ type discovery struct {
 
 func newProvider(cfg config.OIDC, node, proxy string, dial destination.Dial) *provider {
 	scopes := []string{"profile", "email"}
-	if cfg.Profile == config.ProConnect { // it has one scope per claim, and does not require PKCE
-		scopes, cfg.DisablePKCE = []string{"given_name", "usual_name", "email", "uid", "siret"}, true
+	if cfg.Profile == config.ProConnect { // it has one scope per claim
+		scopes = []string{"given_name", "usual_name", "email", "uid", "siret"}
 	}
 	if len(cfg.Scopes) == 0 {
 		cfg.Scopes = scopes

@@ -24,7 +24,7 @@ func TestProvidersAsShipped(t *testing.T) {
 		run(t, config.OIDC{CreatorClaims: []string{"realm_access.roles=chair"}}, func(f *fixture) {
 			f.token["upn"], f.info = "clerk@example.org", jwt.MapClaims{"sub": "1"}
 			tt.change(f)
-			if u := f.lyon.User(f.signIn()); u == nil || u.Name != "clerk@example.org" || u.MayCreate != tt.creates {
+			if u := f.lyon.User(f.signIn()); u == nil || u.Name != "Clerk" || u.MayCreate != tt.creates {
 				f.Errorf("%s: %+v", name, u)
 			}
 		})
@@ -75,7 +75,7 @@ func TestOperatorSignsUserOut(t *testing.T) {
 	run(t, config.OIDC{}, func(f *fixture) {
 		r := f.signIn()
 		u := f.paris.User(r)
-		if err := f.paris.SignOut(u.ID); err != nil {
+		if err := f.paris.SignOut(f.Context(), u.ID); err != nil {
 			f.Fatal(err)
 		}
 		time.Sleep(time.Second)

@@ -7,6 +7,7 @@ package signin
 
 import (
 	"cmp"
+	"context"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
@@ -21,6 +22,7 @@ import (
 	"maille/node/limits/destination"
 	"maille/node/store"
 	adminpb "maille/proto/admin"
+	meshpb "maille/proto/mesh"
 )
 
 // Operators register callbackPath, signedOutPath and logoutPath with their provider, so these must not change.
@@ -71,6 +73,7 @@ type Service struct {
 	sessions sessions
 	limiter  limiter
 	trials   *store.Table[*adminpb.SignInTest]
+	endCalls func(context.Context, []*meshpb.Entry) error // see OnEnd
 
 	failedLogout atomic.Pointer[failedLogout] // the latest
 }
@@ -82,7 +85,8 @@ func New(o Options) *Service {
 		return nil
 	}
 	s := &Service{
-		opts: o, sessions: openSessions(o.Store, cfg), limiter: newLimiter(),
+		opts: o, sessions: openSessions(o.Store, cfg, o.Config.SignInLife()), limiter: newLimiter(),
+		endCalls: func(context.Context, []*meshpb.Entry) error { return nil },
 		trials:   store.NewTable[*adminpb.SignInTest](o.Store, trialKind, nil),
 		provider: newProvider(cfg, o.Config.Name, o.Config.OutboundProxy, o.Dial),
 	}
@@ -218,15 +222,32 @@ func (s *Service) startSession(w http.ResponseWriter, r *http.Request, a attempt
 // signOut returns the URL instead of redirecting to it, because the page's CSP allows no form to leave its origin.
 func (s *Service) signOut(w http.ResponseWriter, r *http.Request) {
 	jar, target := s.cookies(w, r), homePath
-	if s.sessions.end(r.Context(), jar.get(sessionCookie)) {
+	w.Header().Set("Content-Type", "application/json")
+	if key, repeated := s.sessions.end(r.Context(), jar.get(sessionCookie)); key != "" {
+		if err := s.endCallsOf(r, key, repeated); err != nil { // the browser keeps its cookies, so that it can retry
+			w.WriteHeader(http.StatusServiceUnavailable)
+			_ = json.NewEncoder(w).Encode(map[string]string{"code": "unavailable", "message": "you are signed out, but a call may continue; retry"})
+			return
+		}
 		if logout := s.provider.signOutURL(jar.get(hintCookie), s.opts.Origin(r)+signedOutPath); logout != "" {
 			target = logout
 		}
 	}
 	jar.delete(sessionCookie)
 	jar.delete(hintCookie)
-	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(map[string]string{"redirect": target})
+}
+
+// endCallsOf limits the rate of repeated sign-outs, because each causes a call to every node.
+func (s *Service) endCallsOf(r *http.Request, session string, repeated bool) error {
+	if repeated && !s.limiter.mayRepeat(UserOf(session), time.Now()) {
+		return errUnavailable
+	}
+	err := s.endCalls(r.Context(), s.sessions.hashes.EntriesOf(session))
+	if err != nil && s.limiter.mayLog(time.Now()) {
+		s.opts.Log.Warn("a call may continue after a sign-out", "err", err)
+	}
+	return err
 }
 
 func (s *Service) fail(w http.ResponseWriter, next string, err error) {

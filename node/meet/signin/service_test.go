@@ -52,12 +52,12 @@ func TestProConnect(t *testing.T) {
 			f.postOnly, f.infoKey = true, f.key
 			f.info = jwt.MapClaims{"sub": "1", "iss": issuer, "aud": "maille", "given_name": "First", "usual_name": "Last", "email": "a@example.org"}
 			q := f.begin("/next")
-			if strings.Join(slices.Sorted(maps.Keys(q)), " ") != "acr_values client_id nonce redirect_uri response_type scope state" ||
+			if strings.Join(slices.Sorted(maps.Keys(q)), " ") != "acr_values client_id code_challenge code_challenge_method nonce redirect_uri response_type scope state" ||
 				q.Get("scope") != "openid given_name usual_name email uid siret" || len(q.Get("state")) < 32 || len(q.Get("nonce")) < 32 {
 				f.Errorf("authorization request: %v", q)
 			}
 			f.lands(f.answer(q), "/next")
-			if len(f.redeemed) != 1 || f.redeemed[0].Has("code_verifier") {
+			if len(f.redeemed) != 1 || !f.redeemed[0].Has("code_verifier") {
 				f.Errorf("token requests: %v", f.redeemed)
 			}
 			r := f.request("GET", "/")

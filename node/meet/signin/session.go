@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"maille/node/config"
+	"maille/node/meet/names"
 	"maille/node/store"
 )
 
@@ -48,6 +49,7 @@ func (s *session) current(cfg config.OIDC) *User {
 	if !u.apply(cfg, *f) {
 		return nil
 	}
+	u.Name = names.WithoutAddress(cmp.Or(u.Name, u.Address)) // v1.4.0 and earlier put addresses there
 	u.Session, u.SignedIn = s.Key, time.UnixMilli(s.StartedMs)
 	return &u
 }
@@ -62,8 +64,7 @@ type sessions struct {
 	life     time.Duration
 }
 
-func openSessions(s *store.Store, cfg config.OIDC) sessions {
-	life := time.Duration(cfg.SessionS) * time.Second
+func openSessions(s *store.Store, cfg config.OIDC, life time.Duration) sessions {
 	kind := store.Kind{ // an entry takes up to 82 bytes
 		Name: "sign-in sessions", Prefix: sessionPrefix, MaxEntries: 600_000, MaxBytes: 48 << 20,
 		Life: max(life, 2*tokenAgeLimit),
@@ -137,11 +138,16 @@ func (s sessions) find(ctx context.Context, cookie string) *session {
 	return &found
 }
 
-// end revokes a session on all nodes, and reports whether there was one.
-func (s sessions) end(ctx context.Context, cookie string) bool {
-	found := s.find(ctx, cookie)
-	if found != nil {
+// end revokes a session on all nodes, and returns its key, or "". repeated is true if it had been revoked before, in
+// which case nothing proves that the cookie is genuine.
+func (s sessions) end(ctx context.Context, cookie string) (key string, repeated bool) {
+	if found := s.find(ctx, cookie); found != nil {
 		s.revoke(found.Key)
+		return found.Key, false
 	}
-	return found != nil
+	claimed, _ := decode[session](cookie)
+	if stored, ok := s.hashes.Get(claimed.Key); ok && stored.Value == "" {
+		return claimed.Key, true
+	}
+	return "", false
 }

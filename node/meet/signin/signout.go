@@ -1,6 +1,8 @@
 package signin
 
 import (
+	"cmp"
+	"context"
 	"strings"
 	"time"
 
@@ -26,6 +28,9 @@ const (
 	// replacedBy starts the hash of a session whose browser has signed in again as the same user. The key of the new
 	// session follows. Calls that derive from the old one continue until the new one ends.
 	replacedBy = "="
+	// lapseGrace is how long a call, or anything else that derives from a session, can outlast it. It is the longest life
+	// of a pass, so that no meeting is interrupted. It also ends the calls of an account that was disabled without a logout.
+	lapseGrace = 12 * time.Hour
 )
 
 // UserOf returns the ID of the user to whom a User.Session belongs.
@@ -59,7 +64,7 @@ func (s *Service) Subjects(session string) []string {
 	return subjectsOf(session)
 }
 
-// Ended reports whether this node knows that a User.Session was signed out.
+// Ended reports whether this node knows that a User.Session was signed out, or lapsed more than lapseGrace ago.
 func (s *Service) Ended(session string) bool {
 	if s == nil || session == "" {
 		return false
@@ -67,6 +72,9 @@ func (s *Service) Ended(session string) bool {
 	session, stored := s.sessions.latest(session)
 	if stored != nil {
 		return stored.Value == "" || s.sessions.loggedOut(session)
+	}
+	if startedBy(session, s.opts.Now().Add(-s.sessions.life-lapseGrace-tokenAgeLimit)) {
+		return true
 	}
 	for _, who := range []string{UserOf(session), Everyone} {
 		at, ok := s.sessions.signOuts.Get(who)
@@ -90,7 +98,7 @@ func (s *Service) SignedOutSince(unixMs int64) (users []string) {
 	return users
 }
 
-// WatchSignOuts calls fn with one of the Subjects of a session that may have ended.
+// WatchSignOuts calls fn with one of the Subjects of a session that may have ended, or been replaced.
 func (s *Service) WatchSignOuts(fn func(subject string)) {
 	if s == nil {
 		return
@@ -98,7 +106,7 @@ func (s *Service) WatchSignOuts(fn func(subject string)) {
 	s.sessions.signOuts.Watch(fn)
 	s.sessions.logouts.Watch(fn)
 	s.sessions.hashes.Watch(func(session string) {
-		if s.Ended(session) {
+		if stored, ok := s.sessions.hashes.Get(session); !ok || !isLive(stored.Value) || s.Ended(session) {
 			fn(UserOf(session))
 		}
 	})
@@ -119,17 +127,51 @@ func (s *Service) Sessions(user string) (keys []string) {
 	return keys
 }
 
-// SignOut ends all sessions of a user, and all that derives from them or from earlier ones. It needs no quorum.
-func (s *Service) SignOut(user string) error {
+// SignOut ends all sessions of a user, and all that derives from them or from earlier ones. It returns once their calls
+// have ended, and needs no quorum.
+func (s *Service) SignOut(ctx context.Context, user string) error {
 	if s == nil {
 		return nil
 	}
-	for _, row := range s.sessions.hashes.List(user + "/") {
-		if row.Value.Value != "" {
-			s.sessions.revoke(row.ID)
+	keys := s.sessions.revokeAll(user)
+	err := s.sessions.signOuts.Put(user, wrapperspb.Int64(s.opts.Now().UnixMilli()))
+	return cmp.Or(err, s.endCalls(ctx, append(s.sessions.hashes.EntriesOf(keys...), s.sessions.signOuts.EntriesOf(user)...)))
+}
+
+// OnEnd sets the function that passes the entries of a sign-out to Adopt on the reachable nodes, and waits until these
+// have ended its calls. Call it before the node starts.
+func (s *Service) OnEnd(endCalls func(context.Context, []*meshpb.Entry) error) {
+	if s != nil {
+		s.endCalls = endCalls
+	}
+}
+
+// Adopt stores the entries of a sign-out, unless they have arrived already, and returns the Subjects that they concern.
+func (s *Service) Adopt(entries []*meshpb.Entry) (subjects []string) {
+	if s == nil {
+		return nil
+	}
+	s.sessions.hashes.Merge(entries)
+	s.sessions.signOuts.Merge(entries)
+	s.sessions.logouts.Merge(entries)
+	for _, e := range entries {
+		_, id, _ := strings.Cut(e.GetKey(), "/")
+		subjects = append(subjects, UserOf(id))
+		if strings.HasPrefix(e.GetKey(), signOutKind.Prefix) { // the other node may not have received every session
+			s.sessions.revokeAll(id)
 		}
 	}
-	return s.sessions.signOuts.Put(user, wrapperspb.Int64(s.opts.Now().UnixMilli()))
+	return subjects
+}
+
+// revokeAll returns the keys of all sessions of a user.
+func (s sessions) revokeAll(user string) (keys []string) {
+	for _, row := range s.hashes.List(user + "/") {
+		if keys = append(keys, row.ID); row.Value.Value != "" {
+			s.revoke(row.ID)
+		}
+	}
+	return keys
 }
 
 func (s sessions) revoke(key string) {

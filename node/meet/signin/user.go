@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"maille/node/config"
+	"maille/node/meet/names"
 )
 
 const (
@@ -82,11 +83,23 @@ func userID(issuer, subject string) string { return hash(issuer, subject)[:short
 func userOf(cfg config.OIDC, c claims) User {
 	u := User{ID: userID(cfg.Issuer, c.text("sub"))}
 	u.apply(cfg, factsOf(cfg, c))
-	fullName := c.text("given_name") + " " + cmp.Or(c.text("usual_name"), c.text("family_name"))
-	for _, name := range []string{c.text("name"), fullName, c.text("preferred_username"), u.Email, c.text("upn"), c.text("unique_name"), c.text("sub")} {
-		u.Name = cmp.Or(u.Name, displayText(name, nameLimit))
-	}
+	u.Name = nameOf(c, u.Email)
 	return u
+}
+
+// nameOf returns the name that other participants see, including guests. It is never an address, although providers put
+// one in any of these claims.
+func nameOf(c claims, email string) string {
+	fullName := c.text("given_name") + " " + cmp.Or(c.text("usual_name"), c.text("family_name"))
+	var guess string
+	for _, claim := range []string{c.text("name"), fullName, c.text("preferred_username"), email, c.text("upn"), c.text("unique_name")} {
+		claim = displayText(claim, nameLimit+emailLimit)
+		if claim != "" && !names.HasAddress(claim) {
+			return displayText(claim, nameLimit)
+		}
+		guess = cmp.Or(guess, claim)
+	}
+	return displayText(names.WithoutAddress(cmp.Or(guess, c.text("sub"))), nameLimit)
 }
 
 // apply sets the fields that depend on the rules, and reports whether the user may be signed in.

@@ -58,7 +58,10 @@ func (r *Registry) Note(ctx context.Context, u *signin.User) error {
 
 // Get returns a user, or nil.
 func (r *Registry) Get(id string) *meetpb.User {
-	u, _ := r.table.Get(id)
+	u, ok := r.table.Get(id)
+	if ok {
+		u.Name = names.WithoutAddress(u.Name) // v1.4.0 and earlier put addresses there
+	}
 	return u
 }
 
