@@ -82,6 +82,7 @@ func (s *Service) CheckJoin(j *signal.Join) error {
 	credentials.Grant(j.Claims, c.Controls, c.Standing)
 	credentials.DescribeCompanion(j.Claims.Attributes, s.api.Decisions.Companion(c.Controls, j.Claims.Identity))
 	j.Amend = func(p *livekit.ParticipantInfo) {
+		p.Name = credentials.HideAddress(p.Name, p.Attributes)
 		credentials.Describe(p.Attributes, c.Controls, c.Standing)
 		credentials.DropLoweredHand(p.Attributes, c.Standing)
 		credentials.Permit(p.Permission, c.Controls, c.Standing)

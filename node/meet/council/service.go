@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"maille/node/meet/council/procedure"
+	"maille/node/meet/names"
 	"maille/node/meet/webapi"
 	"maille/node/store"
 	meetpb "maille/proto/meet"
@@ -90,6 +91,9 @@ func (s *Service) Of(meeting string) *meetpb.Council {
 	if !ok {
 		c = procedure.New()
 		c.Meeting = meeting
+	}
+	for _, member := range c.Members { // v1.4.0 and earlier could copy an address from a user's name
+		member.Name = names.WithoutAddress(member.Name)
 	}
 	procedure.Lapse(c, s.api.Now())
 	return c
