@@ -155,7 +155,7 @@ robustness: ## simulate meetings under overlapping faults, one for each of SEEDS
 
 CLOSED_SEEDS ?= 1-1000
 closed-meetings: ## compare who may do and see what in random meetings with a model (70 min); CLOSED_SEEDS=7-7 replays one
-	go test -count=1 -timeout 0 -run '^TestClosedMeeting$$' ./bench/integration -closed-seeds $(CLOSED_SEEDS)
+	go test -count=1 -timeout 0 -run '^TestClosedMeeting(SignOuts)?$$' ./bench/integration -closed-seeds $(CLOSED_SEEDS)
 
 WAN_SEEDS ?= 1-500
 untidy-networks: ## hold a meeting over generated networks, and compare it with their best routes (25 min); WAN_SEEDS=7-7 replays one

@@ -397,6 +397,7 @@ func (j *jury) signOut(a *attendee) string {
 		return ""
 	}
 	defer time.Sleep(propagation)
+	defer j.checkSignedOut(a)
 	a.signedIn, a.signOuts = false, a.signOuts+1
 	switch way := j.random.IntN(6); {
 	case way < 2:
