@@ -218,7 +218,10 @@ func (b *builder) buildCore() (err error) {
 	}
 	b.mesh.ReadyFormat = b.legacy.ReadyFormat
 	b.keyring = keys.NewKeyring(keys.Config{Config: cfg, Mesh: b.mesh, Store: entries, Identity: o.Identity, Net: o.Net, Faults: b.faults, Log: b.log})
-	b.revocations = keys.NewRevocations(entries, refused, b.log)
+	b.revocations = keys.NewRevocations(keys.RevocationsConfig{
+		Store: entries, Scopes: &cfg, Node: cfg.Name, Now: b.mesh.Cluster().AgreedNow, ShortLived: meet.IssuesTokens,
+		Refused: refused, Log: b.log,
+	})
 	b.legacy.ShareRevocations(b.revocations)
 	b.keep(b.legacy, b.keyring)
 

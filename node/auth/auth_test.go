@@ -191,7 +191,7 @@ func TestLongLivedTokens(t *testing.T) {
 				t.Fatalf("exp %s: %+v, %v, want %v", exp, c, err, want)
 			}
 			var r Revoked
-			if !r.Add(Revoke(c, now), now) || !r.Void(c, now.AddDate(0, 0, 1)) && exp != "1787400000" {
+			if !r.Add(Revoke(c, now), now) || !r.Void(Dated{Claims: c}, now.AddDate(0, 0, 1)) && exp != "1787400000" {
 				t.Errorf("exp %s cannot be revoked", exp)
 			}
 		}

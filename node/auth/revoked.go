@@ -8,17 +8,24 @@ import (
 	"time"
 )
 
-// MaxRevocations limits the revocations stored on one node. It exceeds the number of participants that a cluster
-// removes within a token's lifetime. When the set is full, the revocation that expires first is evicted.
-const MaxRevocations = 100_000
+const (
+	// MaxRevocations is the quota of revocations. It exceeds the number of participants that a cluster removes within a
+	// token's lifetime.
+	MaxRevocations = 100_000
+	// RecentAge is the age up to which a token of the default validity is accepted.
+	RecentAge = DefaultTTL + Leeway
+)
+
+// lastExpiry stands for all later expiries, which Verify clamps to a time that advances with the clock.
+var lastExpiry = time.Date(2090, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // Revocation invalidates the tokens for one identity and room that were issued at or before IssuedUntil. A token
-// without an issue time is invalid if it expires at or before ExpiresUntil. Tokens issued later remain valid, so a
-// backend can readmit a removed participant.
+// without an issue time is invalid if it was used by then, or expires at or before ExpiresUntil. Tokens issued later
+// remain valid, so a backend can readmit a removed participant.
 type Revocation struct {
 	Room, Identity string
 	IssuedUntil    time.Time
-	// ExpiresUntil is the expiry of the revoked token. The revocation itself expires at ExpiresUntil plus Leeway.
+	// ExpiresUntil is the expiry of the revoked token. See also End.
 	ExpiresUntil time.Time
 }
 
@@ -52,13 +59,7 @@ func Earlier(c *Claims, now time.Time) Revocation {
 	return v
 }
 
-// Remaining returns for how long a token that expires at the given time, or one refreshed from it until now, is accepted.
-func Remaining(expires, now time.Time) time.Duration {
-	return max(expires.Sub(now), minRefreshTTL) + Leeway
-}
-
-// Unseen stands in for the claims of a participant whose token this node has not seen. It assumes the default validity,
-// so a revocation of these claims lasts for DefaultTTL.
+// Unseen stands in for the claims of a participant whose token this node has not seen. It assumes the default validity.
 func Unseen(room, identity string, now time.Time) *Claims {
 	return &Claims{Identity: identity, Video: &Grants{Room: room}, Expires: now.Add(DefaultTTL)}
 }
@@ -95,30 +96,66 @@ func (c *Claims) issued() time.Time {
 	return at
 }
 
-func (v *Revocation) expired(now time.Time) bool { return now.After(v.ExpiresUntil.Add(Leeway)) }
+// Undated reports whether the token has no issue time.
+func (c *Claims) Undated() bool { return c.issued().IsZero() }
 
-// Covers reports whether v invalidates c, which must be for the same room and identity.
-func (v *Revocation) Covers(c *Claims) bool {
-	if at := c.issued(); !at.IsZero() {
-		return !at.After(v.IssuedUntil)
+// Expiry is like Expires, but is the same each time that the token is verified.
+func (c *Claims) Expiry() time.Time {
+	if c.Expires.After(lastExpiry) {
+		return lastExpiry
 	}
-	return !c.Expires.After(v.ExpiresUntil)
+	return c.Expires
+}
+
+// Dated is a token with the time of its first use, which is zero unless the token is Undated and has been used.
+type Dated struct {
+	*Claims
+	FirstUsed time.Time
+}
+
+// issuedBy returns a time at which the token existed, or the zero time.
+func (t Dated) issuedBy() time.Time { return later(t.issued(), t.FirstUsed) }
+
+// Old reports whether the token is known to be older than RecentAge.
+func (t Dated) Old(now time.Time) bool {
+	return !t.issuedBy().IsZero() && now.Sub(t.issuedBy()) > RecentAge
+}
+
+// End returns the time after which each token that v covers has expired or is Old.
+func (v Revocation) End() time.Time {
+	return later(v.ExpiresUntil, v.IssuedUntil.Add(RecentAge)).Add(Leeway)
+}
+
+func (v Revocation) expired(now time.Time) bool { return now.After(v.End()) }
+
+// Covers reports whether v invalidates t, which must be for the same room and identity.
+func (v Revocation) Covers(t Dated) bool {
+	if at := t.issuedBy(); !at.IsZero() && !at.After(v.IssuedUntil) {
+		return true
+	}
+	return t.Undated() && !t.Expiry().After(v.ExpiresUntil)
 }
 
 type subject struct{ room, identity string }
 
-// Revoked is a set of at most MaxRevocations revocations. The zero value is an empty set. It is
-// safe for concurrent use.
+// Revoked is a set of revocations. The zero value is an empty set. It is safe for concurrent use.
 type Revoked struct {
+	// Limit is the size at which the revocation that expires first is evicted. 0 means MaxRevocations.
+	Limit int
+
 	mu  sync.Mutex // guards set
 	set map[subject]Revocation
 }
 
-// Add adds a revocation and reports whether the set changed. It ignores a revocation that has expired, has no room or
-// identity, or would outlast any token.
+// Valid is false for a revocation that has expired, has no room or identity, or would outlast any token.
+func (v Revocation) Valid(now time.Time) bool {
+	return v.Room != "" && v.Identity != "" && !v.expired(now) &&
+		!v.ExpiresUntil.After(now.Add(MaxLifetime+Leeway)) && !v.IssuedUntil.After(now.Add(MaxLifetime))
+}
+
+// Add adds a revocation if it is Valid, and reports whether the set changed.
 func (r *Revoked) Add(v Revocation, now time.Time) bool {
-	if v.Room == "" || v.Identity == "" || v.expired(now) || v.ExpiresUntil.After(now.Add(MaxLifetime+Leeway)) ||
-		v.IssuedUntil.After(now.Add(MaxLifetime)) {
+	if !v.Valid(now) {
 		return false
 	}
 	r.mu.Lock()
@@ -134,7 +171,7 @@ func (r *Revoked) Add(v Revocation, now time.Time) bool {
 		if v.IssuedUntil.Equal(old.IssuedUntil) && v.ExpiresUntil.Equal(old.ExpiresUntil) {
 			return false
 		}
-	} else if len(r.set) >= MaxRevocations {
+	} else if len(r.set) >= cmp.Or(r.Limit, MaxRevocations) {
 		r.makeSpace(now)
 	}
 	r.set[key] = v
@@ -151,7 +188,7 @@ func later(a, b time.Time) time.Time {
 // makeSpace removes expired revocations or, if there are none, the one that expires first. The caller holds mu.
 func (r *Revoked) makeSpace(now time.Time) {
 	maps.DeleteFunc(r.set, func(_ subject, v Revocation) bool { return v.expired(now) })
-	if len(r.set) < MaxRevocations {
+	if len(r.set) < cmp.Or(r.Limit, MaxRevocations) {
 		return
 	}
 	first := slices.MinFunc(slices.Collect(maps.Values(r.set)), func(a, b Revocation) int {
@@ -160,7 +197,7 @@ func (r *Revoked) makeSpace(now time.Time) {
 	delete(r.set, subject{first.Room, first.Identity})
 }
 
-func (r *Revoked) Void(c *Claims, now time.Time) bool {
+func (r *Revoked) Void(c Dated, now time.Time) bool {
 	if c.Video == nil {
 		return false
 	}

@@ -25,7 +25,7 @@ func TestRevocation(t *testing.T) {
 	}{
 		"the same":                     {kicked, at(time.Second), true},
 		"shortly before it expires":    {kicked, at(59 * time.Minute), true},
-		"over":                         {kicked, at(2 * time.Hour), false},
+		"over":                         {kicked, at(7 * time.Hour), false},
 		"issued before":                {claims("r", "eve", at(-time.Hour), time.Time{}, at(5*time.Hour)), at(time.Second), true},
 		"issued before, by iat":        {claims("r", "eve", epoch, at(-time.Hour), at(5*time.Hour)), at(time.Second), true},
 		"refreshed before":             {claims("r", "eve", at(-time.Minute), time.Time{}, at(time.Hour)), at(time.Second), true},
@@ -37,11 +37,11 @@ func TestRevocation(t *testing.T) {
 		"no video claim":               {&Claims{Identity: "eve"}, at(time.Second), false},
 		"names that look alike joined": {claims("re", "ve", epoch, time.Time{}, at(time.Hour)), at(time.Second), false},
 	} {
-		if got := r.Void(c.token, c.at); got != c.revoked {
+		if got := r.Void(Dated{Claims: c.token}, c.at); got != c.revoked {
 			t.Errorf("%s: revoked %v, want %v", name, got, c.revoked)
 		}
 	}
-	if n := len(r.All(at(2 * time.Hour))); n != 0 {
+	if n := len(r.All(at(7 * time.Hour))); n != 0 {
 		t.Errorf("%d revocations after their end", n)
 	}
 }
@@ -52,7 +52,7 @@ func TestRevocationOfFutureToken(t *testing.T) {
 	c := &Claims{Identity: "eve", Video: &Grants{Room: "r"}, NotBefore: now.Add(30 * time.Second), Expires: now.Add(time.Hour)}
 	var r Revoked
 	r.Add(Revoke(c, now), now)
-	if !r.Void(c, now) {
+	if !r.Void(Dated{Claims: c}, now) {
 		t.Error("the token is still valid")
 	}
 }
@@ -69,7 +69,7 @@ func TestRevocationsAreBounded(t *testing.T) {
 	if n := len(r.All(now)); n != MaxRevocations {
 		t.Errorf("%d revocations, want %d", n, MaxRevocations)
 	}
-	if !r.Void(&Claims{Identity: "eve", Video: &Grants{Room: "r"}, Expires: now.Add(time.Hour)}, now) {
+	if !r.Void(Dated{Claims: &Claims{Identity: "eve", Video: &Grants{Room: "r"}, Expires: now.Add(time.Hour)}}, now) {
 		t.Error("the revocation that ends last was dropped")
 	}
 	for _, v := range []Revocation{

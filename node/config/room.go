@@ -71,7 +71,7 @@ var roomFields = []Field{
 	},
 	{
 		Key: "room.revocation_s", Example: "670", ptr: func(c *Config) any { return &c.Room.RevocationS },
-		Doc: "Minimum number of seconds for which RemoveParticipant revokes tokens, even if the token in\nuse expires sooner. Unless it is 0, the call also revokes those of an identity that the room\ndoes not know, if they are over a minute old. Must be identical on all nodes.",
+		Doc: "Unless it is 0, RemoveParticipant also revokes the tokens of an identity that the room does\nnot know, if they are over a minute old, and tokens without an issue time that expire within\nthis many seconds. Must be identical on all nodes.",
 	},
 	{
 		Key: "room.node_attribute", Example: "false", ptr: func(c *Config) any { return &c.Room.NodeAttribute },

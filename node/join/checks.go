@@ -38,7 +38,11 @@ func (s *Service) checkToken(ctx context.Context, j *signal.Join) error {
 	if err := s.checkJob(ctx, j); err != nil {
 		return err
 	}
-	return s.checkRevokedKey(ctx, j)
+	if err := s.checkRevokedKey(ctx, j); err != nil {
+		return err
+	}
+	s.cfg.Revocations.NoteUse(j.Claims)
+	return nil
 }
 
 // checkScope rejects a token for a room that its API key may not use. A refreshed token names the same key.

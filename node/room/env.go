@@ -52,9 +52,10 @@ type Env interface {
 	// RevokeTokens revokes the tokens with these claims on all nodes.
 	RevokeTokens(c *auth.Claims, before time.Time)
 	TokenRevoked(c *auth.Claims) bool
-	// LimitPermission stores a limit on all nodes. PermissionLimit returns the latest one, or nil.
-	LimitPermission(*roompb.PermissionLimit)
-	PermissionLimit(room, identity string) *roompb.PermissionLimit
+	// LimitPermission stores a limit on all nodes. Unless it withdraws a permission, it only replaces an earlier one.
+	LimitPermission(limit *roompb.PermissionLimit, withdraws bool)
+	// PermissionLimits returns the limits on a token, whose session has this origin.
+	PermissionLimits(c *auth.Claims, origin string) []*roompb.PermissionLimit
 	// ICEServers returns the STUN and TURN servers for a client with the given claims.
 	ICEServers(c *auth.Claims) []*livekit.ICEServer
 
@@ -80,7 +81,7 @@ type Env interface {
 	AgreedNow() time.Time
 
 	// Left saves the participant state that is needed to rejoin but does not fit in the token.
-	Left(p *livekit.ParticipantInfo)
+	Left(room string, p *livekit.ParticipantInfo)
 	// ShareChanges sends an excerpt of a session's record to all nodes. SharedChanges returns those of all its owners.
 	ShareChanges(room string, t *roompb.Tombstone)
 	SharedChanges(room, identity, origin string) []*roompb.Tombstone

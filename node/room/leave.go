@@ -28,7 +28,7 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 	if !p.reported && p.takeover == nil {
 		r.activity.Aborted(p.member(), reason, r.info())
 	}
-	r.env.Left(p.info)
+	r.env.Left(r.name, p.info)
 	r.Sessions.departed.add(p.identity, departure{claims: p.claims.ForRevoke(), at: r.env.Now()})
 	if reason != livekit.DisconnectReason_CLIENT_INITIATED {
 		p.Tell(leaveRequest(reason, action))

@@ -196,7 +196,7 @@ func (ss *Sessions) saveRejoinState(node string) {
 	}
 	for _, m := range ss.roster.Members() {
 		if m.Node == node {
-			ss.env.Left(m.Info)
+			ss.env.Left(ss.room.name, m.Info)
 		}
 	}
 }
@@ -205,7 +205,7 @@ func (ss *Sessions) saveRejoinState(node string) {
 func (p *Participant) socketLost(c signal.Conn) {
 	if p.conn == c {
 		p.conn = nil
-		p.room.env.Left(p.info)
+		p.room.env.Left(p.room.name, p.info)
 		p.pub.SignallingLost()
 		p.data.SignallingLost()
 		p.session.Lost(p.room.env.Now())

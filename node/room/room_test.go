@@ -74,7 +74,7 @@ func (a *loneNode) Revoke(string, relay.TrackID)                 {}
 func (a *loneNode) Engine() *rtc.Engine                          { return a.engine }
 func (a *loneNode) Token(*auth.Claims) string                    { return "token" }
 func (a *loneNode) Visited(uint64)                               {}
-func (a *loneNode) Left(*livekit.ParticipantInfo)                {}
+func (a *loneNode) Left(string, *livekit.ParticipantInfo)        {}
 func (a *loneNode) RemoteUnmute() bool                           { return false }
 func (a *loneNode) Limits() sizelimit.Set                        { return sizelimit.Set{} }
 func (a *loneNode) Audio() config.Audio                          { return config.Audio{} }
@@ -97,21 +97,21 @@ func (a *loneNode) Now() time.Time {
 	return time.Now()
 }
 
-func (a *loneNode) Isolated() bool                                      { return false }
-func (a *loneNode) Observe(connevent.Event)                             {}
-func (a *loneNode) DataBudget() *delivery.Budget                        { return new(delivery.Budget) }
-func (a *loneNode) Overload() *overload.Gate                            { return nil }
-func (a *loneNode) CPU() float64                                        { return 0 }
-func (a *loneNode) LinkRTT(string) time.Duration                        { return 0 }
-func (a *loneNode) LinkFailedWithin(string, time.Duration) bool         { return false }
-func (a *loneNode) Admit(string, []string) bool                         { return true }
-func (a *loneNode) AgreedNow() time.Time                                { return a.Now() }
-func (a *loneNode) OthersServing() bool                                 { return false }
-func (a *loneNode) LimitPermission(*roompb.PermissionLimit)             {}
-func (a *loneNode) PermissionLimit(_, _ string) *roompb.PermissionLimit { return nil }
-func (a *loneNode) Idle(*Room)                                          {}
-func (a *loneNode) ShareChanges(string, *roompb.Tombstone)              {}
-func (a *loneNode) SharedChanges(_, _, _ string) []*roompb.Tombstone    { return nil }
+func (a *loneNode) Isolated() bool                                                  { return false }
+func (a *loneNode) Observe(connevent.Event)                                         {}
+func (a *loneNode) DataBudget() *delivery.Budget                                    { return new(delivery.Budget) }
+func (a *loneNode) Overload() *overload.Gate                                        { return nil }
+func (a *loneNode) CPU() float64                                                    { return 0 }
+func (a *loneNode) LinkRTT(string) time.Duration                                    { return 0 }
+func (a *loneNode) LinkFailedWithin(string, time.Duration) bool                     { return false }
+func (a *loneNode) Admit(string, []string) bool                                     { return true }
+func (a *loneNode) AgreedNow() time.Time                                            { return a.Now() }
+func (a *loneNode) OthersServing() bool                                             { return false }
+func (a *loneNode) LimitPermission(*roompb.PermissionLimit, bool)                   {}
+func (a *loneNode) PermissionLimits(*auth.Claims, string) []*roompb.PermissionLimit { return nil }
+func (a *loneNode) Idle(*Room)                                                      {}
+func (a *loneNode) ShareChanges(string, *roompb.Tombstone)                          {}
+func (a *loneNode) SharedChanges(_, _, _ string) []*roompb.Tombstone                { return nil }
 
 // holds reports whether a participant is connected to the room on this node.
 func (r *Room) holds(identity string) (ok bool) {

@@ -16,6 +16,18 @@ var changesKind = store.Kind{
 	Name: "participant changes", Prefix: "changes/", MaxEntries: 20_000, MaxBytes: 32 << 20, Life: 11 * time.Minute, Relay: true,
 }
 
+const (
+	// maxRoomChanges and maxRoomChangesSize, in bytes, let a room change every participant of a full node.
+	maxRoomChanges, maxRoomChangesSize = 5000, 4 << 20
+	// reservedRoomChanges and reservedRoomChangesSize are enough for an ordinary meeting.
+	reservedRoomChanges, reservedRoomChangesSize = 50, 64 << 10
+)
+
+var changesQuota = store.RoomQuota{
+	Limit:   store.Amount{Entries: maxRoomChanges, Bytes: maxRoomChangesSize},
+	Reserve: store.Amount{Entries: reservedRoomChanges, Bytes: reservedRoomChangesSize},
+}
+
 func roomOfChanges(id string) string {
 	_, rest, _ := strings.Cut(id, "/")
 	_, room, _ := strings.Cut(rest, "/")
@@ -23,8 +35,13 @@ func roomOfChanges(id string) string {
 }
 
 func (e env) ShareChanges(room string, t *roompb.Tombstone) {
-	if err := e.s.changes.Share(changelog.Origin(t.Member)+"/"+e.Self()+"/"+room, t); err != nil {
-		e.s.log.Debug("a participant's changes are only on the room's nodes", "room", room, "err", err) // status reports a full quota
+	id := changelog.Origin(t.Member) + "/" + e.Self() + "/" + room
+	err := e.s.changes.Check(room, id, t)
+	if err == nil {
+		err = e.s.changes.Share(id, t)
+	}
+	if err != nil {
+		e.s.log.Debug("a participant's changes are only on the room's nodes", "room", room, "err", err)
 	}
 }
 

@@ -12,6 +12,7 @@
 //   - links.go: Service.Message passes link messages and track requests to the rooms.
 //   - standby.go: Service.standBy opens a room that only keeps a copy of another node's session records.
 //   - changes.go: env.ShareChanges sends the server API's changes to a session to all nodes.
+//   - renew.go: Service.renewTokens replaces the tokens that a revocation for a whole room has affected.
 //   - routes.go: Service.Routes serves LiveKit's RoomService. dispatch.go sends each call to the right node, and
 //     methods.go names the function that executes it there.
 //   - drain.go: Service.Drain moves clients to other nodes.

@@ -41,7 +41,6 @@ func (e env) Gateways(nodes []string) []string { return policy.Gateways(e.s.mesh
 func (e env) Allows(key, room string) bool     { return e.s.cfg.Config.Current().Scopes.Allows(key, room) }
 func (e env) Faults() *fault.Monitor           { return e.s.cfg.Faults }
 func (e env) Crashed(r *room.Room)             { e.s.open.crashed(r) }
-func (e env) Left(p *livekit.ParticipantInfo)  { e.s.shareOmitted(p) }
 func (e env) Overload() *overload.Gate         { return e.s.cfg.Overload }
 func (e env) DataBudget() *delivery.Budget     { return &e.s.backlogs }
 func (e env) Observe(event connevent.Event)    { e.s.cfg.Observe(event) }
@@ -96,10 +95,12 @@ func (e env) RevokeTokens(c *auth.Claims, before time.Time) {
 	e.s.cfg.Revocations.Revoke(v.LastingUntil(e.AgreedNow().Add(e.s.revocationTime())))
 }
 
-func (e env) LimitPermission(limit *roompb.PermissionLimit) { e.s.cfg.Revocations.SetLimit(limit) }
+func (e env) LimitPermission(limit *roompb.PermissionLimit, withdraws bool) {
+	e.s.cfg.Revocations.SetLimit(limit, withdraws)
+}
 
-func (e env) PermissionLimit(room, identity string) *roompb.PermissionLimit {
-	return e.s.cfg.Revocations.Limit(room, identity)
+func (e env) PermissionLimits(c *auth.Claims, origin string) []*roompb.PermissionLimit {
+	return e.s.cfg.Revocations.Limits(c, origin)
 }
 
 func (e env) Forward(from *room.Room, identity, to string, failed func()) {

@@ -21,12 +21,33 @@ var omittedKind = store.Kind{Name: "long participant metadata", Prefix: "omitted
 // been replicated.
 const omittedTimeout = time.Second
 
-func (s *Service) shareOmitted(p *livekit.ParticipantInfo) {
+const (
+	// maxRoomOmitted and maxRoomOmittedSize, in bytes, allow a large meeting a little more than a token holds.
+	maxRoomOmitted, maxRoomOmittedSize = 2000, 16 << 20
+	// reservedRoomOmitted and reservedRoomOmittedSize allow that to an ordinary meeting, or the longest metadata to one
+	// participant.
+	reservedRoomOmitted, reservedRoomOmittedSize = 20, 640 << 10
+)
+
+var omittedQuota = store.RoomQuota{
+	Limit:   store.Amount{Entries: maxRoomOmitted, Bytes: maxRoomOmittedSize},
+	Reserve: store.Amount{Entries: reservedRoomOmitted, Bytes: reservedRoomOmittedSize},
+}
+
+// roomOfOmitted reads the room from the field Name. The entries of v1.4.0 and earlier have none.
+func roomOfOmitted(_ string, p *livekit.ParticipantInfo) string { return p.GetName() }
+
+func (e env) Left(room string, p *livekit.ParticipantInfo) {
 	if !auth.Long(p.Metadata, p.Attributes) {
 		return
 	}
-	if err := s.omitted.Share(p.Sid, &livekit.ParticipantInfo{Metadata: p.Metadata, Attributes: p.Attributes}); err != nil {
-		s.log.Warn("failed to save long metadata for a rejoin", "identity", p.Identity, "err", err)
+	entry := &livekit.ParticipantInfo{Name: room, Metadata: p.Metadata, Attributes: p.Attributes}
+	err := e.s.omitted.Check(room, p.Sid, entry)
+	if err == nil {
+		err = e.s.omitted.Share(p.Sid, entry)
+	}
+	if err != nil {
+		e.s.log.Warn("failed to save long metadata for a rejoin", "identity", p.Identity, "err", err)
 	}
 }
 

@@ -157,6 +157,11 @@ func (r routes) remove(
 	ctx context.Context, q *livekit.RoomParticipantIdentity,
 ) (*livekit.RemoveParticipantResponse, error) {
 	out := new(livekit.RemoveParticipantResponse)
+	if q.RevokeTokenTs > r.cluster().AgreedNow().Add(auth.Leeway).Unix() { // a cutoff cannot stand in for it
+		if err := r.service.cfg.Revocations.CheckQuota(q.Room, q.Identity); err != nil {
+			return out, err
+		}
+	}
 	err := r.callOccupied(ctx, q.Room, removeParticipant.with(q, out))
 	explicit, always := q.RevokeTokenTs != 0, r.service.revocationTime() > 0
 	if status.Code(err) != codes.NotFound || !explicit && !always || !validName(q.Room) || !validName(q.Identity) {
@@ -179,7 +184,7 @@ func (r routes) revokeAbsent(q *livekit.RoomParticipantIdentity) error {
 	now := r.service.mesh.Cluster().AgreedNow()
 	before, err := room.RevokeBefore(q, now)
 	if err == nil {
-		err = r.service.cfg.Revocations.CheckQuota(q.Room)
+		err = r.service.cfg.Revocations.CheckQuota(q.Room, q.Identity)
 	}
 	if err == nil {
 		env{r.service}.RevokeTokens(auth.Unseen(q.Room, q.Identity, now), cmp.Or(before, now.Add(-auth.Leeway)))

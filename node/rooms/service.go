@@ -56,13 +56,14 @@ type Service struct {
 	mesh     *cluster.Mesh
 	log      *slog.Logger
 	open     *registry
-	omitted  *store.Table[*livekit.ParticipantInfo]
+	omitted  *store.RoomTable[*livekit.ParticipantInfo]
 	deleted  *store.Table[*meshpb.Room] // labelled by room name
 	visited  *store.Table[*emptypb.Empty]
-	changes  *store.Table[*roompb.Tombstone]
+	changes  *store.RoomTable[*roompb.Tombstone]
 	members  atomic.Pointer[view.Snapshot] // see env.members
 	updates  leaky.Keyed                   // bytes of metadata updates, by room name
 	opening  *openings
+	renewals renewals
 	searches leaky.Keyed // by room name
 	backlogs delivery.Budget
 	unwatch  func()
@@ -83,7 +84,7 @@ type Service struct {
 func New(cfg Config) *Service {
 	s := &Service{
 		cfg: cfg, mesh: cfg.Mesh, log: cfg.Log, unwatch: func() {}, opening: newOpenings(cfg.Config.Current().Scopes),
-		omitted:  store.NewTable[*livekit.ParticipantInfo](cfg.Store, omittedKind, nil),
+		omitted:  store.NewRoomTable(cfg.Store, omittedKind, omittedQuota, &cfg.Config, roomOfOmitted),
 		deleted:  store.NewTable(cfg.Store, deletedKind, func(r *meshpb.Room) []string { return []string{r.Name} }),
 		visited:  store.NewTable[*emptypb.Empty](cfg.Store, visitedKind, nil),
 		searches: leaky.Keyed{Rate: searchRate, Burst: searchBurst, MaxKeys: maxSearched},
@@ -94,7 +95,8 @@ func New(cfg Config) *Service {
 	s.open.deleted = s.Deleted
 	s.KeepsOpen = func(string) bool { return false }
 	s.deleted.Watch(s.enforceDeletion)
-	s.changes = store.NewTable[*roompb.Tombstone](cfg.Store, changesKind, nil)
+	s.changes = store.NewRoomTable(cfg.Store, changesKind, changesQuota, &cfg.Config,
+		func(id string, _ *roompb.Tombstone) string { return roomOfChanges(id) })
 	s.changes.Watch(s.changesShared)
 	cfg.Mesh.OnMembers(func() { s.members.Store(new(cfg.Mesh.Members())) })
 	s.serveCalls()
@@ -107,6 +109,7 @@ func New(cfg Config) *Service {
 			r.Sessions.KeysChanged()
 		}
 	})
+	cfg.Revocations.WatchCutoffs(s.renewTokens)
 	cfg.Revocations.Watch(func(v *linkpb.Revocation) {
 		if r := s.Find(v.Room); r != nil {
 			r.Sessions.Expel()

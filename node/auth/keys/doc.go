@@ -8,6 +8,9 @@
 //   - credentials.go: Keyring.revokeCredential revokes an enrolment credential, which cluster.Mesh enforces.
 //   - exchange.go: Keyring.exchange updates a node that missed a rotation and cannot decrypt gossip.
 //   - revocations.go: Revocations.Revoke revokes a removed participant's tokens, with or without a quorum.
+//   - permissions.go: Revocations.SetLimit keeps earlier tokens from restoring a withdrawn permission.
+//   - cutoffs.go: Revocations.keepLasting and cutoffs.widen extend both beyond their lifetime and their quota.
+//   - undated.go: Revocations.NoteUse dates the tokens that have no issue time.
 //
 // The gossip key is rotated in three steps: every node learns the new key, every node starts encrypting with it, and
 // every node drops the old key. Each node takes each step on its own once gossip shows that all other nodes are ready

@@ -6,9 +6,6 @@ import (
 	"log/slog"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"maille/node/auth"
 	"maille/node/limits/rejection"
 	"maille/node/store"
@@ -23,9 +20,30 @@ var revocationsKind = store.Kind{Name: "token revocations", Prefix: "revoked/", 
 const (
 	// maxRoomRevocations allows every participant of the largest meeting to be removed.
 	maxRoomRevocations = 1000
-	// reservedRoomRevocations is a room's quota once the table is half full. It is enough for an ordinary meeting.
+	// reservedRoomRevocations is a room's quota once its scope has used half of its capacity. It is enough for an
+	// ordinary meeting.
 	reservedRoomRevocations = 20
+	// maxEntrySize is more than an entry with the longest room name and identity takes, in bytes.
+	maxEntrySize = 1 << 10
 )
+
+func upTo(entries int) store.Amount {
+	return store.Amount{Entries: entries, Bytes: entries * maxEntrySize}
+}
+
+// RevocationsConfig configures Revocations.
+type RevocationsConfig struct {
+	Store  *store.Store
+	Scopes store.Scopes
+	// Node is the name of this node, and Now returns the time by which it verifies tokens.
+	Node string
+	Now  func() time.Time
+	// ShortLived reports whether all tokens of a participant expire within auth.RecentAge.
+	ShortLived func(room, identity string) bool
+	// Refused counts the tokens that Check rejects.
+	Refused *rejection.Counts
+	Log     *slog.Logger
+}
 
 // Revocations keeps removed participants from rejoining with their old tokens, on any node. A revocation takes effect
 // without a quorum and survives restarts. It is safe for concurrent use.
@@ -33,21 +51,29 @@ const (
 // Entries are immutable, so that concurrent removals of one participant cannot overwrite each other. Each node merges
 // them in memory.
 type Revocations struct {
-	store    *store.Store
-	table    *store.Table[*linkpb.Revocation]
-	limits   *store.Table[*roompb.PermissionLimit] // see permissions.go
-	merged   auth.Revoked
-	overflow auth.Revoked // revocations beyond their room's quota; separate, so that they cannot evict others
-	watchers []func(*linkpb.Revocation)
-	refused  *rejection.Counts
-	log      *slog.Logger
+	cfg             RevocationsConfig
+	table           *store.RoomTable[*linkpb.Revocation]
+	limits          *store.RoomTable[*roompb.PermissionLimit] // see permissions.go
+	undated         *store.RoomTable[*roompb.PermissionLimit] // see undated.go
+	recent, lasting cutoffs
+	merged          auth.Revoked
+	watchers        []func(*linkpb.Revocation)
 }
 
-// NewRevocations loads the stored revocations. Tokens that Check rejects are counted in refused.
-func NewRevocations(s *store.Store, refused *rejection.Counts, log *slog.Logger) *Revocations {
-	byRoom := func(v *linkpb.Revocation) []string { return []string{v.Room} }
-	r := &Revocations{store: s, table: store.NewTable(s, revocationsKind, byRoom), refused: refused, log: log}
-	r.limits = store.NewTable(s, limitsKind, func(l *roompb.PermissionLimit) []string { return []string{l.Room} })
+// NewRevocations loads the stored revocations.
+func NewRevocations(cfg RevocationsConfig) *Revocations {
+	quota := store.RoomQuota{Limit: upTo(maxRoomRevocations), Reserve: upTo(reservedRoomRevocations)}
+	r := &Revocations{
+		cfg: cfg, recent: openCutoffs(cfg, recentCutoffsKind), lasting: openCutoffs(cfg, lastingCutoffsKind),
+		table:   store.NewRoomTable(cfg.Store, revocationsKind, quota, cfg.Scopes, func(_ string, v *linkpb.Revocation) string { return v.GetRoom() }),
+		limits:  store.NewRoomTable(cfg.Store, limitsKind, quota, cfg.Scopes, roomOfLimit),
+		undated: store.NewRoomTable(cfg.Store, undatedKind, quota, cfg.Scopes, roomOfLimit),
+	}
+	for _, u := range cfg.Store.Usage() {
+		if u.Prefix == revocationsKind.Prefix {
+			r.merged.Limit = 2 * u.MaxEntries // both sides of a partition can fill the table
+		}
+	}
 	r.table.Watch(func(id string) {
 		if v, ok := r.table.Get(id); ok {
 			r.Enforce(v)
@@ -69,28 +95,24 @@ func (r *Revocations) Revoke(v auth.Revocation) { r.Add(encodeRevocation(v)) }
 // Add is like Revoke, but takes a revocation in wire form, such as one received from a node before v0.3.0. It ignores
 // revocations that are invalid, expired or already stored.
 func (r *Revocations) Add(v *linkpb.Revocation) {
-	if err := r.CheckQuota(v.Room); err != nil {
-		if r.overflow.Add(decodeRevocation(v), time.Now()) {
-			r.log.Warn("revocation not stored; it applies only on this node, until a restart", "room", v.Room, "identity", v.Identity, "err", err)
-			r.notify(v)
-		}
+	id, now, tokens := revocationID(v), r.cfg.Now(), decodeRevocation(v)
+	if _, stored := r.table.Get(id); stored || !tokens.Valid(now) {
 		return
 	}
-	if !r.Enforce(v) {
-		// An earlier call to Enforce may have applied this revocation without storing it.
-		known, ok := r.Get(v.Room, v.Identity)
-		if !ok || known.IssuedUntilMs != v.IssuedUntilMs || known.ExpiresUntilMs != v.ExpiresUntilMs {
-			return
-		}
+	cutoff := &roompb.PermissionLimit{Room: v.Room, Identity: v.Identity, IssuedUntilMs: v.IssuedUntilMs, ExpiresUntilMs: v.ExpiresUntilMs}
+	err := r.table.Check(v.Room, id, v)
+	if err == nil {
+		r.Enforce(v)
+		err = r.table.PutFor(id, v, tokens.End().Sub(now))
 	}
-	id := fmt.Sprintf("%s/%d/%d", subjectID(v.Room, v.Identity), v.IssuedUntilMs, v.ExpiresUntilMs)
-	life := time.Until(time.UnixMilli(v.ExpiresUntilMs).Add(auth.Leeway))
-	if _, stored := r.table.Get(id); stored || life <= 0 {
-		return
+	own := !r.cfg.ShortLived(v.Room, v.Identity) && r.keepLasting(cutoff)
+	if err != nil && !own {
+		r.overflow(cutoff)
 	}
-	if err := r.table.PutFor(id, v, life); err != nil {
-		r.log.Error("revocation not stored; it applies only on this node, until a restart", "room", v.Room, "identity", v.Identity, "err", err)
-	}
+}
+
+func revocationID(v *linkpb.Revocation) string {
+	return fmt.Sprintf("%s/%d/%d", subjectID(v.Room, v.Identity), v.IssuedUntilMs, v.ExpiresUntilMs)
 }
 
 func subjectID(room, identity string) string {
@@ -98,27 +120,15 @@ func subjectID(room, identity string) string {
 	return fmt.Sprintf("%x", sum[:16])
 }
 
-// CheckQuota returns a ResourceExhausted error if no further revocations can be stored for a room.
-func (r *Revocations) CheckQuota(room string) error {
-	return r.checkRoomQuota(revocationsKind, room, r.table.Count(room))
-}
-
-func (r *Revocations) checkRoomQuota(kind store.Kind, room string, stored int) error {
-	limit := maxRoomRevocations
-	for _, u := range r.store.Usage() {
-		if u.Prefix == kind.Prefix && (u.Entries > u.MaxEntries/2 || u.Bytes > u.MaxBytes/2) {
-			limit = reservedRoomRevocations
-		}
-	}
-	if stored >= limit {
-		return status.Errorf(codes.ResourceExhausted, "room %q has reached its limit of %d %s; retry when their tokens have expired", room, limit, kind.Name)
-	}
-	return nil
+// CheckQuota returns a ResourceExhausted error if a revocation for a participant would apply to others too.
+func (r *Revocations) CheckQuota(room, identity string) error {
+	v := encodeRevocation(auth.Revoke(auth.Unseen(room, identity, r.cfg.Now()), r.cfg.Now()))
+	return r.table.Check(room, revocationID(v), v)
 }
 
 // Enforce applies a revocation on this node without storing it, and reports whether it was new.
 func (r *Revocations) Enforce(v *linkpb.Revocation) bool {
-	added := r.merged.Add(decodeRevocation(v), time.Now())
+	added := r.merged.Add(decodeRevocation(v), r.cfg.Now())
 	if added {
 		r.notify(v)
 	}
@@ -142,24 +152,23 @@ func (r *Revocations) Get(room, identity string) (*linkpb.Revocation, bool) {
 
 // All returns the revocations that are in effect, one per room and identity.
 func (r *Revocations) All() (out []*linkpb.Revocation) {
-	for _, v := range r.merged.All(time.Now()) {
+	for _, v := range r.merged.All(r.cfg.Now()) {
 		out = append(out, encodeRevocation(v))
 	}
 	return out
 }
 
-// Covers reports whether the token with these claims is revoked.
+// Covers reports whether the token with these claims is revoked by a removal of its own participant.
 func (r *Revocations) Covers(c *auth.Claims) bool {
-	now := time.Now()
-	return r.merged.Void(c, now) || r.overflow.Void(c, now)
+	return c.Video != nil && r.merged.Void(r.date(c), r.cfg.Now())
 }
 
-// Check returns an *auth.Error if the token with these claims is revoked.
+// Check returns an *auth.Error if the token with these claims is revoked, or refused by a cutoff.
 func (r *Revocations) Check(c *auth.Claims) error {
-	if !r.Covers(c) {
+	if c.Video == nil || c.Video.Room == "" || c.Identity == "" || !r.Covers(c) && !r.cutOff(r.date(c)) {
 		return nil
 	}
-	r.refused.Add(rejection.Token)
+	r.cfg.Refused.Add(rejection.Token)
 	return &auth.Error{Kind: auth.Withdrawn}
 }
 

@@ -10,6 +10,7 @@ import (
 	"go.uber.org/goleak"
 
 	"maille/node/auth"
+	"maille/node/config"
 	"maille/node/limits/rejection"
 	"maille/node/store/storetest"
 	linkpb "maille/proto/link"
@@ -22,7 +23,10 @@ func openRevocations(t *testing.T) *Revocations {
 	s := storetest.Open(t, node, t.TempDir())
 	node.Start()
 	t.Cleanup(func() { _ = s.Close() })
-	return NewRevocations(s, new(rejection.Counts), slog.New(slog.DiscardHandler))
+	return NewRevocations(RevocationsConfig{
+		Store: s, Scopes: &config.Config{Scopes: config.Scopes{{Name: "tenant", Rooms: []string{"tenant-*"}}}}, Node: "paris", Now: time.Now,
+		ShortLived: func(_, _ string) bool { return false }, Refused: new(rejection.Counts), Log: slog.New(slog.DiscardHandler),
+	})
 }
 
 func claims(identity string) *auth.Claims {
@@ -45,9 +49,9 @@ func TestRevocationIsStoredOnce(t *testing.T) {
 		if len(stored) != 1 || len(now) != 1 || now[0].Version != stored[0].Version || watched != 1 || len(r.All()) != 1 {
 			t.Errorf("stored %v, then %v; %d watcher calls", stored, now, watched)
 		}
-		time.Sleep(time.Hour + auth.Leeway + time.Second)
+		time.Sleep(auth.RecentAge + auth.Leeway + time.Second)
 		if left := r.table.Entries(); len(left) > 0 {
-			t.Errorf("after the token has expired: %v", left)
+			t.Errorf("after tokens of the default validity have expired: %v", left)
 		}
 	})
 }
@@ -78,7 +82,8 @@ func TestRevocationQuotaPerRoom(t *testing.T) {
 		for _, room := range []struct {
 			name            string
 			removed, stored int
-		}{{"first", 100, 51}, {"second", 100, reservedRoomRevocations}, {"ordinary", 3, 3}} {
+		}{{"first", 100, 37}, {"second", 100, reservedRoomRevocations}, {"ordinary", 3, 3}} {
+			before := r.table.Len()
 			for i := range room.removed {
 				c := claims(strconv.Itoa(i))
 				c.Video.Room = room.name
@@ -86,7 +91,7 @@ func TestRevocationQuotaPerRoom(t *testing.T) {
 					t.Errorf("participant %d can rejoin %s", i, room.name)
 				}
 			}
-			if n := r.table.Count(room.name); n != room.stored {
+			if n := r.table.Len() - before; n != room.stored {
 				t.Errorf("%d revocations are stored for %s, want %d", n, room.name, room.stored)
 			}
 		}
