@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -62,7 +63,7 @@ func onReachableNodes[Q proto.Message](ctx context.Context, s *Service, method c
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), disconnectTimeout)
 	defer cancel()
 	c := s.deps.Cluster
-	nodes := c.Succession(c.Nodes())
+	nodes := slices.DeleteFunc(c.Nodes(), func(node string) bool { return !c.Health(node).Alive() })
 	errs := make([]error, len(nodes))
 	s.deps.Faults.Unit(fault.APICall, nil, "method", string(method)).Each(len(nodes), len(nodes), func(i int) {
 		for errs[i] = fault.ErrPanic; ; {
