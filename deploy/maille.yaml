@@ -285,9 +285,9 @@ room:
   max_playout_delay_ms: 0
   # Whether the server API may unmute a track, whoever muted it.
   remote_unmute: false
-  # Minimum number of seconds for which RemoveParticipant revokes tokens, even if the token in
-  # use expires sooner. Unless it is 0, the call also revokes those of an identity that the room
-  # does not know, if they are over a minute old. Must be identical on all nodes.
+  # Unless it is 0, RemoveParticipant also revokes the tokens of an identity that the room does
+  # not know, if they are over a minute old, and tokens without an issue time that expire within
+  # this many seconds. Must be identical on all nodes.
   revocation_s: 0
   # Whether to set the participant attribute maille.node to the name of the participant's
   # node, as older versions did, for programs that read it. It is visible in apps that list
@@ -548,7 +548,7 @@ meetings:
     # acr: [eidas2, eidas3]
     # Omit PKCE, for a provider that rejects its parameters.
     disable_pkce: false
-    # Seconds for which a user stays signed in.
+    # Seconds for which a user stays signed in. Unless it is set, the profile proconnect uses 14400.
     session_s: 43200
     # Users with a verified email address in one of these domains can create meetings. "*"
     # allows every signed-in user.
