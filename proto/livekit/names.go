@@ -46,6 +46,9 @@ const (
 	EncryptedAttribute = "maille.encrypted"
 	// PrivateChatOffAttribute is "true" while the hosts have turned off private messages.
 	PrivateChatOffAttribute = "maille.private_chat_off"
+	// SidelinedAttribute is "true" while a participant may receive nothing from the room. Afterwards it holds the time
+	// at which that ended, in Unix milliseconds, because a node also sends what it has stored.
+	SidelinedAttribute = "maille.sidelined"
 )
 
 // ChatTopic is the topic of the text streams that carry chat messages, as in LiveKit's applications.

@@ -883,18 +883,22 @@ func (x *User) GetSignedInS() int64 {
 
 // A host's decision about a running meeting. Its key names the subject.
 type Decision struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	On            bool                   `protobuf:"varint,1,opt,name=on,proto3" json:"on,omitempty"`
-	Present       []string               `protobuf:"bytes,2,rep,name=present,proto3" json:"present,omitempty"`                              // the attendees to whom a restriction does not apply
-	MadeMs        int64                  `protobuf:"varint,3,opt,name=made_ms,json=madeMs,proto3" json:"made_ms,omitempty"`                 // Unix time
-	EarlierMs     []int64                `protobuf:"varint,4,rep,packed,name=earlier_ms,json=earlierMs,proto3" json:"earlier_ms,omitempty"` // when a lock or a removal was switched on before, oldest first
-	Waiting       bool                   `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`                             // a removal to the waiting room, which earlier releases treat like any other
-	Lasting       bool                   `protobuf:"varint,6,opt,name=lasting,proto3" json:"lasting,omitempty"`                             // a restriction that outlasts an empty room; v1.2.0 lets it lapse
-	Name          string                 `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`                                    // of a removed participant, or the one that a host has given to a caller
-	Group         string                 `protobuf:"bytes,8,opt,name=group,proto3" json:"group,omitempty"`                                  // the ID of the group to which a person is assigned; empty for the main room
-	Home          string                 `protobuf:"bytes,9,opt,name=home,proto3" json:"home,omitempty"`                                    // their own group, while they visit another room; v1.3.0 does not set it
-	Invited       string                 `protobuf:"bytes,10,opt,name=invited,proto3" json:"invited,omitempty"`                             // the group that a companion is asked to join; group is then empty
-	With          string                 `protobuf:"bytes,11,opt,name=with,proto3" json:"with,omitempty"`                                   // the identity whose device has a companion's audio, or empty
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	On        bool                   `protobuf:"varint,1,opt,name=on,proto3" json:"on,omitempty"`
+	Present   []string               `protobuf:"bytes,2,rep,name=present,proto3" json:"present,omitempty"`                              // the attendees to whom a restriction does not apply
+	MadeMs    int64                  `protobuf:"varint,3,opt,name=made_ms,json=madeMs,proto3" json:"made_ms,omitempty"`                 // Unix time
+	EarlierMs []int64                `protobuf:"varint,4,rep,packed,name=earlier_ms,json=earlierMs,proto3" json:"earlier_ms,omitempty"` // when a lock or a removal was switched on before, oldest first
+	Waiting   bool                   `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`                             // a removal to the waiting room, which earlier releases treat like any other
+	Lasting   bool                   `protobuf:"varint,6,opt,name=lasting,proto3" json:"lasting,omitempty"`                             // a restriction that outlasts an empty room; v1.2.0 lets it lapse
+	Name      string                 `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`                                    // of a removed participant, or the one that a host has given to a caller
+	Group     string                 `protobuf:"bytes,8,opt,name=group,proto3" json:"group,omitempty"`                                  // the ID of the group to which a person is assigned; empty for the main room
+	Home      string                 `protobuf:"bytes,9,opt,name=home,proto3" json:"home,omitempty"`                                    // their own group, while they visit another room; v1.3.0 does not set it
+	Invited   string                 `protobuf:"bytes,10,opt,name=invited,proto3" json:"invited,omitempty"`                             // the group that a companion is asked to join; group is then empty
+	With      string                 `protobuf:"bytes,11,opt,name=with,proto3" json:"with,omitempty"`                                   // the identity whose device has a companion's audio, or empty
+	// v1.4.0 ignores the remaining fields.
+	WasWaiting    bool     `protobuf:"varint,12,opt,name=was_waiting,json=wasWaiting,proto3" json:"was_waiting,omitempty"`           // it ends a stay in the waiting room, or a removal that followed one
+	Closings      []string `protobuf:"bytes,13,rep,name=closings,proto3" json:"closings,omitempty"`                                  // those during which the live outputs continue; see rights.Closing
+	SidelinedMs   []int64  `protobuf:"varint,14,rep,packed,name=sidelined_ms,json=sidelinedMs,proto3" json:"sidelined_ms,omitempty"` // the start and the end of each such period, oldest first; the last has no end if on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1006,6 +1010,88 @@ func (x *Decision) GetWith() string {
 	return ""
 }
 
+func (x *Decision) GetWasWaiting() bool {
+	if x != nil {
+		return x.WasWaiting
+	}
+	return false
+}
+
+func (x *Decision) GetClosings() []string {
+	if x != nil {
+		return x.Closings
+	}
+	return nil
+}
+
+func (x *Decision) GetSidelinedMs() []int64 {
+	if x != nil {
+		return x.SidelinedMs
+	}
+	return nil
+}
+
+// A session whose media has connected, and that its participant has not ended.
+type Session struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sid           string                 `protobuf:"bytes,1,opt,name=sid,proto3" json:"sid,omitempty"`
+	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`                     // empty for the main room
+	SinceMs       int64                  `protobuf:"varint,3,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"` // Unix time at which it connected or, in a mark, at which it was found missing
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Session) Reset() {
+	*x = Session{}
+	mi := &file_meet_meet_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Session) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Session) ProtoMessage() {}
+
+func (x *Session) ProtoReflect() protoreflect.Message {
+	mi := &file_meet_meet_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Session.ProtoReflect.Descriptor instead.
+func (*Session) Descriptor() ([]byte, []int) {
+	return file_meet_meet_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Session) GetSid() string {
+	if x != nil {
+		return x.Sid
+	}
+	return ""
+}
+
+func (x *Session) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *Session) GetSinceMs() int64 {
+	if x != nil {
+		return x.SinceMs
+	}
+	return 0
+}
+
 // A request to be admitted from the waiting room.
 type Knock struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1021,7 +1107,7 @@ type Knock struct {
 
 func (x *Knock) Reset() {
 	*x = Knock{}
-	mi := &file_meet_meet_proto_msgTypes[10]
+	mi := &file_meet_meet_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1033,7 +1119,7 @@ func (x *Knock) String() string {
 func (*Knock) ProtoMessage() {}
 
 func (x *Knock) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[10]
+	mi := &file_meet_meet_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1046,7 +1132,7 @@ func (x *Knock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Knock.ProtoReflect.Descriptor instead.
 func (*Knock) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{10}
+	return file_meet_meet_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Knock) GetName() string {
@@ -1103,7 +1189,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_meet_meet_proto_msgTypes[11]
+	mi := &file_meet_meet_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1115,7 +1201,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[11]
+	mi := &file_meet_meet_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1128,7 +1214,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{11}
+	return file_meet_meet_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Group) GetId() string {
@@ -1176,7 +1262,7 @@ type Groups struct {
 
 func (x *Groups) Reset() {
 	*x = Groups{}
-	mi := &file_meet_meet_proto_msgTypes[12]
+	mi := &file_meet_meet_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1188,7 +1274,7 @@ func (x *Groups) String() string {
 func (*Groups) ProtoMessage() {}
 
 func (x *Groups) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[12]
+	mi := &file_meet_meet_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1201,7 +1287,7 @@ func (x *Groups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Groups.ProtoReflect.Descriptor instead.
 func (*Groups) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{12}
+	return file_meet_meet_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Groups) GetGroups() []*Group {
@@ -1293,7 +1379,7 @@ type Move struct {
 
 func (x *Move) Reset() {
 	*x = Move{}
-	mi := &file_meet_meet_proto_msgTypes[13]
+	mi := &file_meet_meet_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1305,7 +1391,7 @@ func (x *Move) String() string {
 func (*Move) ProtoMessage() {}
 
 func (x *Move) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[13]
+	mi := &file_meet_meet_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1318,7 +1404,7 @@ func (x *Move) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Move.ProtoReflect.Descriptor instead.
 func (*Move) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{13}
+	return file_meet_meet_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Move) GetGroup() string {
@@ -1424,7 +1510,7 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\n" +
 	"may_create\x18\x04 \x01(\bR\tmayCreate\x12\x1c\n" +
 	"\tcolleague\x18\x05 \x01(\bR\tcolleague\x12\x1e\n" +
-	"\vsigned_in_s\x18\x06 \x01(\x03R\tsignedInS\"\x8c\x02\n" +
+	"\vsigned_in_s\x18\x06 \x01(\x03R\tsignedInS\"\xec\x02\n" +
 	"\bDecision\x12\x0e\n" +
 	"\x02on\x18\x01 \x01(\bR\x02on\x12\x18\n" +
 	"\apresent\x18\x02 \x03(\tR\apresent\x12\x17\n" +
@@ -1438,7 +1524,15 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\x04home\x18\t \x01(\tR\x04home\x12\x18\n" +
 	"\ainvited\x18\n" +
 	" \x01(\tR\ainvited\x12\x12\n" +
-	"\x04with\x18\v \x01(\tR\x04with\"\x9d\x01\n" +
+	"\x04with\x18\v \x01(\tR\x04with\x12\x1f\n" +
+	"\vwas_waiting\x18\f \x01(\bR\n" +
+	"wasWaiting\x12\x1a\n" +
+	"\bclosings\x18\r \x03(\tR\bclosings\x12!\n" +
+	"\fsidelined_ms\x18\x0e \x03(\x03R\vsidelinedMs\"L\n" +
+	"\aSession\x12\x10\n" +
+	"\x03sid\x18\x01 \x01(\tR\x03sid\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12\x19\n" +
+	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\"\x9d\x01\n" +
 	"\x05Knock\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\fR\x06source\x12\x19\n" +
@@ -1499,7 +1593,7 @@ func file_meet_meet_proto_rawDescGZIP() []byte {
 }
 
 var file_meet_meet_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_meet_meet_proto_goTypes = []any{
 	(Access)(0),         // 0: maille.meet.Access
 	(*Shard)(nil),       // 1: maille.meet.Shard
@@ -1512,24 +1606,25 @@ var file_meet_meet_proto_goTypes = []any{
 	(*Share)(nil),       // 8: maille.meet.Share
 	(*User)(nil),        // 9: maille.meet.User
 	(*Decision)(nil),    // 10: maille.meet.Decision
-	(*Knock)(nil),       // 11: maille.meet.Knock
-	(*Group)(nil),       // 12: maille.meet.Group
-	(*Groups)(nil),      // 13: maille.meet.Groups
-	(*Move)(nil),        // 14: maille.meet.Move
-	nil,                 // 15: maille.meet.Shard.DeletedEntry
-	nil,                 // 16: maille.meet.Groups.MembersEntry
-	nil,                 // 17: maille.meet.Groups.PartiesEntry
-	nil,                 // 18: maille.meet.Groups.InvitedEntry
+	(*Session)(nil),     // 11: maille.meet.Session
+	(*Knock)(nil),       // 12: maille.meet.Knock
+	(*Group)(nil),       // 13: maille.meet.Group
+	(*Groups)(nil),      // 14: maille.meet.Groups
+	(*Move)(nil),        // 15: maille.meet.Move
+	nil,                 // 16: maille.meet.Shard.DeletedEntry
+	nil,                 // 17: maille.meet.Groups.MembersEntry
+	nil,                 // 18: maille.meet.Groups.PartiesEntry
+	nil,                 // 19: maille.meet.Groups.InvitedEntry
 }
 var file_meet_meet_proto_depIdxs = []int32{
 	2,  // 0: maille.meet.Shard.meetings:type_name -> maille.meet.Meeting
-	15, // 1: maille.meet.Shard.deleted:type_name -> maille.meet.Shard.DeletedEntry
+	16, // 1: maille.meet.Shard.deleted:type_name -> maille.meet.Shard.DeletedEntry
 	0,  // 2: maille.meet.Meeting.access:type_name -> maille.meet.Access
 	3,  // 3: maille.meet.Meeting.schedule:type_name -> maille.meet.Schedule
-	12, // 4: maille.meet.Groups.groups:type_name -> maille.meet.Group
-	16, // 5: maille.meet.Groups.members:type_name -> maille.meet.Groups.MembersEntry
-	17, // 6: maille.meet.Groups.parties:type_name -> maille.meet.Groups.PartiesEntry
-	18, // 7: maille.meet.Groups.invited:type_name -> maille.meet.Groups.InvitedEntry
+	13, // 4: maille.meet.Groups.groups:type_name -> maille.meet.Group
+	17, // 5: maille.meet.Groups.members:type_name -> maille.meet.Groups.MembersEntry
+	18, // 6: maille.meet.Groups.parties:type_name -> maille.meet.Groups.PartiesEntry
+	19, // 7: maille.meet.Groups.invited:type_name -> maille.meet.Groups.InvitedEntry
 	8,  // [8:8] is the sub-list for method output_type
 	8,  // [8:8] is the sub-list for method input_type
 	8,  // [8:8] is the sub-list for extension type_name
@@ -1548,7 +1643,7 @@ func file_meet_meet_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_meet_meet_proto_rawDesc), len(file_meet_meet_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   18,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -353,12 +353,15 @@ type Poll struct {
 	Absent        []*Voter `protobuf:"bytes,15,rep,name=absent,proto3" json:"absent,omitempty"`
 	NotTakingPart []*Voter `protobuf:"bytes,16,rep,name=not_taking_part,json=notTakingPart,proto3" json:"not_taking_part,omitempty"`
 	// Without a list of members: the pseudonyms of those who were proposed as voters, and whom the chair left out.
-	LeftOut       []string          `protobuf:"bytes,17,rep,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
-	Audience      Poll_Audience     `protobuf:"varint,18,opt,name=audience,proto3,enum=maille.meet.Poll_Audience" json:"audience,omitempty"`
-	Readers       []string          `protobuf:"bytes,19,rep,name=readers,proto3" json:"readers,omitempty"` // the pseudonyms of an audience other than EVERYONE
-	Group         string            `protobuf:"bytes,20,opt,name=group,proto3" json:"group,omitempty"`     // the chair's when it opened; empty for the main room
-	Cancellation  Poll_Cancellation `protobuf:"varint,21,opt,name=cancellation,proto3,enum=maille.meet.Poll_Cancellation" json:"cancellation,omitempty"`
-	SittingMs     int64             `protobuf:"varint,22,opt,name=sitting_ms,json=sittingMs,proto3" json:"sitting_ms,omitempty"` // see Council
+	LeftOut      []string          `protobuf:"bytes,17,rep,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
+	Audience     Poll_Audience     `protobuf:"varint,18,opt,name=audience,proto3,enum=maille.meet.Poll_Audience" json:"audience,omitempty"`
+	Readers      []string          `protobuf:"bytes,19,rep,name=readers,proto3" json:"readers,omitempty"` // the pseudonyms of an audience other than EVERYONE
+	Group        string            `protobuf:"bytes,20,opt,name=group,proto3" json:"group,omitempty"`     // the chair's when it opened; empty for the main room
+	Cancellation Poll_Cancellation `protobuf:"varint,21,opt,name=cancellation,proto3,enum=maille.meet.Poll_Cancellation" json:"cancellation,omitempty"`
+	SittingMs    int64             `protobuf:"varint,22,opt,name=sitting_ms,json=sittingMs,proto3" json:"sitting_ms,omitempty"` // see Council
+	// Who may still see a vote of the members after a recess, as a co-host. v1.4.0 sets neither field.
+	Witnesses     []string `protobuf:"bytes,23,rep,name=witnesses,proto3" json:"witnesses,omitempty"`        // the pseudonyms of those who had no ballot, and were admitted when it ended
+	Unrestricted  bool     `protobuf:"varint,24,opt,name=unrestricted,proto3" json:"unrestricted,omitempty"` // anyone with the link could enter when it ended
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -545,6 +548,20 @@ func (x *Poll) GetSittingMs() int64 {
 		return x.SittingMs
 	}
 	return 0
+}
+
+func (x *Poll) GetWitnesses() []string {
+	if x != nil {
+		return x.Witnesses
+	}
+	return nil
+}
+
+func (x *Poll) GetUnrestricted() bool {
+	if x != nil {
+		return x.Unrestricted
+	}
+	return false
 }
 
 // The right to one ballot, or a member who has none.
@@ -1185,7 +1202,7 @@ var File_meet_polls_proto protoreflect.FileDescriptor
 
 const file_meet_polls_proto_rawDesc = "" +
 	"\n" +
-	"\x10meet/polls.proto\x12\vmaille.meet\"\x81\b\n" +
+	"\x10meet/polls.proto\x12\vmaille.meet\"\xc3\b\n" +
 	"\x04Poll\x12\x18\n" +
 	"\ameeting\x18\x01 \x01(\tR\ameeting\x12*\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x16.maille.meet.Poll.KindR\x04kind\x12-\n" +
@@ -1212,7 +1229,9 @@ const file_meet_polls_proto_rawDesc = "" +
 	"\x05group\x18\x14 \x01(\tR\x05group\x12B\n" +
 	"\fcancellation\x18\x15 \x01(\x0e2\x1e.maille.meet.Poll.CancellationR\fcancellation\x12\x1d\n" +
 	"\n" +
-	"sitting_ms\x18\x16 \x01(\x03R\tsittingMs\",\n" +
+	"sitting_ms\x18\x16 \x01(\x03R\tsittingMs\x12\x1c\n" +
+	"\twitnesses\x18\x17 \x03(\tR\twitnesses\x12\"\n" +
+	"\funrestricted\x18\x18 \x01(\bR\funrestricted\",\n" +
 	"\x04Kind\x12\t\n" +
 	"\x05QUICK\x10\x00\x12\r\n" +
 	"\tROLL_CALL\x10\x01\x12\n" +

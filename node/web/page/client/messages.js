@@ -10,7 +10,8 @@ export const Attribute = {
   ROOM_MICROPHONE: "maille.room_microphone", COMPANION: "maille.companion", NODE: "maille.node", SEAT: "maille.seat",
   SIGN_IN: "maille.signin", ROLE: "maille.role", GUEST: "maille.guest", NAME: "maille.name",
   ATTENDANCE: "maille.attendance", AFFILIATION: "maille.affiliation", ENCRYPTED: "maille.encrypted",
-  PRIVATE_CHAT_OFF: "maille.private_chat_off", CHAT_FILE: "maille.file", CHAT_TO_HOSTS: "maille.to_hosts",
+  PRIVATE_CHAT_OFF: "maille.private_chat_off", SIDELINED: "maille.sidelined", CHAT_FILE: "maille.file",
+  CHAT_TO_HOSTS: "maille.to_hosts",
 };
 
 export const Topic = {
