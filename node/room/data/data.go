@@ -19,6 +19,7 @@ import (
 
 	"maille/node/limits/rejection"
 	"maille/node/room/delivery"
+	"maille/node/room/disclosure"
 	"maille/node/room/events"
 	"maille/node/room/exchange"
 	"maille/node/room/media"
@@ -33,6 +34,7 @@ import (
 // Node is what a Hub uses of its node.
 type Node interface {
 	exchange.Node
+	disclosure.Clock
 	// DataBudget limits the reliable data that all rooms keep for slow readers.
 	DataBudget() *delivery.Budget
 }
@@ -334,7 +336,7 @@ func (h *Hub) fanOut(e *delivery.Entry, needs func(*recipient) bool) {
 		}
 	}
 	for id, l := range h.listeners {
-		if m := h.roster.Get(id); m != nil && needs(&l.recipient) && l.mayReceive(m.Info, d, e.At()) {
+		if m := h.roster.Get(id); m != nil && needs(&l.recipient) && l.mayReceive(m.Info, d, e.At(), h.node) {
 			l.receive(d)
 		}
 	}
@@ -363,7 +365,7 @@ func (c *Client) receive(packet []byte) {
 // send sends a packet to the client. A reliable one waits in the backlog while the client's channel is congested.
 func (c *Client) send(e *delivery.Entry, batched bool) {
 	switch {
-	case !c.mayReceive(c.p.Info(), e.Data, e.At()):
+	case !c.mayReceive(c.p.Info(), e.Data, e.At(), c.hub.node):
 	case !e.Reliable:
 		c.write(e, false)
 	default:

@@ -1,6 +1,7 @@
 package data
 
 import (
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -12,7 +13,9 @@ import (
 )
 
 // mayReceive asks the room's rule about a packet. made is zero for one that is never stored.
-func (r *recipient) mayReceive(info *livekit.ParticipantInfo, d *roompb.Data, made time.Time) bool {
+func (r *recipient) mayReceive(
+	info *livekit.ParticipantInfo, d *roompb.Data, made time.Time, clock disclosure.Clock,
+) bool {
 	item := disclosure.Item{Kind: disclosure.Message, To: d.Destinations, Made: made}
 	switch {
 	case d.Metrics:
@@ -21,9 +24,24 @@ func (r *recipient) mayReceive(info *livekit.ParticipantInfo, d *roompb.Data, ma
 		item.Kind = disclosure.Subtitle
 	case d.Aside:
 		item.Kind = disclosure.Aside
+	case livekit.Sidelined(info) && isControl(d): // only for them is it worth decoding the packet
+		item.Kind = disclosure.Control
 	}
-	to := disclosure.Recipient{Info: info, Admitted: []disclosure.Period{{From: r.session.JoinedAt()}}}
-	return info.Identity != d.Sender && disclosure.Allows(to, item)
+	return info.Identity != d.Sender && disclosure.Allows(disclosure.Session(info, r.session.JoinedAt(), clock), item)
+}
+
+// noticePrefix starts the topics of the messages that nodes send.
+const noticePrefix = "maille."
+
+// isControl reports whether a packet is a disclosure.Control.
+func isControl(d *roompb.Data) bool {
+	p := new(livekit.DataPacket)
+	_ = proto.Unmarshal(d.Packet, p) // a node has encoded it
+	topic := p.GetUser().GetTopic()
+	if d.Sender != "" {
+		return topic == livekit.KeysTopic
+	}
+	return strings.HasPrefix(topic, noticePrefix) || p.GetRpcRequest() != nil
 }
 
 // discloses asks the room's rule about a member's data track or blobs.

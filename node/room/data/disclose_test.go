@@ -48,7 +48,8 @@ func TestReplayKeepsTheRecipientsOfASid(t *testing.T) {
 		{"bob", "PA_later", time.Second, false},
 	} {
 		r := recipient{session: log.Join(tt.sid, sent.Add(tt.joined))}
-		if got := r.mayReceive(&livekit.ParticipantInfo{Identity: tt.identity, Sid: tt.sid}, d, sent); got != tt.want {
+		info := &livekit.ParticipantInfo{Identity: tt.identity, Sid: tt.sid}
+		if got := r.mayReceive(info, d, sent, nil); got != tt.want {
 			t.Errorf("%s receives it: %t", tt.sid, got)
 		}
 	}

@@ -78,7 +78,7 @@ func (c *Client) Replay(states []*livekit.DataChannelReceiveState) {
 	}
 	c.flow = flowing
 	for _, e := range c.hub.backlog.Interrupted(c.session, c.receipts) {
-		if c.mayReceive(c.p.Info(), e.Data, e.At()) {
+		if c.mayReceive(c.p.Info(), e.Data, e.At(), c.hub.node) {
 			c.reader.Abort(e)
 		}
 	}

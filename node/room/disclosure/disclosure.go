@@ -8,6 +8,7 @@ package disclosure
 
 import (
 	"slices"
+	"strconv"
 	"time"
 
 	"maille/node/room/roster"
@@ -31,6 +32,9 @@ const (
 	Aside
 	Subtitle
 	Metrics
+	// Control is a packet that keeps a page working, and reveals nothing that was said: a node's notice or request, or
+	// the key agreement.
+	Control
 )
 
 // Item is something that an output is about to reveal.
@@ -47,7 +51,7 @@ type Item struct {
 	Made time.Time
 }
 
-// Period is a time during which a recipient was admitted. Until is zero while it lasts.
+// Period is a time during which a recipient was admitted or sidelined. Until is zero while it lasts.
 type Period struct{ From, Until time.Time }
 
 // Recipient is a participant, or a group of them if Info has no identity.
@@ -56,6 +60,8 @@ type Recipient struct {
 	// Capture marks a recorder or the transcriber, whose output can reach anyone.
 	Capture  bool
 	Admitted []Period
+	// Sidelined holds the periods in which the recipient was in the room, but could receive nothing from it.
+	Sidelined []Period
 }
 
 var subscriber = &livekit.ParticipantPermission{CanSubscribe: true}
@@ -75,6 +81,9 @@ func Allows(to Recipient, item Item) bool {
 	if !to.wasAdmitted(item.Made) || len(item.To) > 0 && !slices.Contains(item.To, to.Info.Identity) {
 		return false
 	}
+	if to.isSidelined(item) {
+		return false
+	}
 	permission := to.Info.GetPermission()
 	switch item.Kind {
 	case Presence:
@@ -83,7 +92,7 @@ func Allows(to Recipient, item Item) bool {
 		return permission.GetCanSubscribe() && to.knowsOf(item)
 	case Media:
 		return permission.GetCanSubscribe() && to.knowsOf(item) && to.isPermitted(item)
-	case Message:
+	case Message, Control:
 		return true
 	case Aside:
 		return !to.Capture && !livekit.InAudience(to.Info)
@@ -100,8 +109,41 @@ func AllowsLive(to *livekit.ParticipantInfo, from *roster.Member, track string) 
 	return Allows(Recipient{Info: to}, Item{Kind: Media, From: from, Track: track})
 }
 
-func (r Recipient) wasAdmitted(at time.Time) bool {
-	return at.IsZero() || slices.ContainsFunc(r.Admitted, func(p Period) bool {
+// Subscribes reports whether a participant may receive any track now.
+func Subscribes(to *livekit.ParticipantInfo) bool {
+	return to.GetPermission().GetCanSubscribe() && !livekit.Sidelined(to)
+}
+
+// Clock is a node's own time, and that of the cluster.
+type Clock interface {
+	Now() time.Time
+	AgreedNow() time.Time
+}
+
+// Session returns a participant as the recipient of what their node has stored. admitted is by that node's own clock,
+// like Item.Made.
+func Session(info *livekit.ParticipantInfo, admitted time.Time, clock Clock) Recipient {
+	r := Recipient{Info: info, Admitted: []Period{{From: admitted}}}
+	if value := info.GetAttributes()[livekit.SidelinedAttribute]; value != "" {
+		if ms, err := strconv.ParseInt(value, 10, 64); err == nil {
+			r.Sidelined = []Period{{Until: time.UnixMilli(ms).Add(clock.Now().Sub(clock.AgreedNow()))}}
+		}
+	}
+	return r
+}
+
+// isSidelined leaves a sidelined participant the list of participants, and the messages that name them as a recipient.
+func (r Recipient) isSidelined(item Item) bool {
+	if item.Kind == Presence || item.Kind == Control || item.Kind == Message && len(item.To) > 0 {
+		return false
+	}
+	return livekit.Sidelined(r.Info) || !item.Made.IsZero() && within(r.Sidelined, item.Made)
+}
+
+func (r Recipient) wasAdmitted(at time.Time) bool { return at.IsZero() || within(r.Admitted, at) }
+
+func within(periods []Period, at time.Time) bool {
+	return slices.ContainsFunc(periods, func(p Period) bool {
 		return !at.Before(p.From) && (p.Until.IsZero() || at.Before(p.Until))
 	})
 }

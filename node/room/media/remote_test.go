@@ -56,6 +56,7 @@ func (l *fakeNode) Standbys(*meshpb.Room) []string     { return nil }
 func (l *fakeNode) Responsive(node string) bool        { return l.Linked(node) }
 func (l *fakeNode) Gateways(nodes []string) []string   { return nodes }
 func (l *fakeNode) Now() time.Time                     { return time.Now() }
+func (l *fakeNode) AgreedNow() time.Time               { return time.Now() }
 func (l *fakeNode) Refuse(rejection.Reason)            {}
 func (l *fakeNode) Revoke(string, relay.TrackID)       {}
 func (l *fakeNode) Send(string, string, []byte) error  { return nil }

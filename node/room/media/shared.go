@@ -64,7 +64,7 @@ func (s *Subscriber) ShareAudio(enabled bool) (adds bool) {
 // updateShared starts or stops the client's streams.
 func (s *Subscriber) updateShared() {
 	t := s.tracks
-	listens := s.open && s.shared != nil && s.wantsShared && s.p.Info().Permission.CanSubscribe
+	listens := s.open && s.shared != nil && s.wantsShared && disclosure.Subscribes(s.p.Info())
 	if listens == s.listens {
 		return
 	}

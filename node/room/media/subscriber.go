@@ -277,7 +277,7 @@ func (s *Subscriber) review(m *roster.Member, want map[relay.TrackID]bool) (adde
 // mayStart is false for video while its stored frames can be from before the client's admission. Omitting the replay
 // would not do, because the publisher's node also replays them into the link.
 func (s *Subscriber) mayStart(m *roster.Member, info *livekit.TrackInfo) bool {
-	to := disclosure.Recipient{Info: s.p.Info(), Admitted: []disclosure.Period{{From: s.p.Join().Admitted}}}
+	to := disclosure.Session(s.p.Info(), s.p.Join().Admitted, s.tracks.node)
 	return info.Type != livekit.TrackType_VIDEO || disclosure.Allows(to, disclosure.Item{
 		Kind: disclosure.Media, From: m, Track: info.Sid, Made: s.tracks.node.Now().Add(-track.ReplayAge),
 	})

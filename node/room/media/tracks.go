@@ -36,6 +36,7 @@ import (
 
 type Node interface {
 	exchange.Node
+	disclosure.Clock
 	Region() string
 	// Pull starts receiving a track over the link to a node. It returns nil if there is no link.
 	Pull(node, room string, into *track.Track) Upstream
