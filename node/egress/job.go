@@ -30,6 +30,7 @@ type job struct {
 	workspace *workspace
 
 	plan   *plan.Plan
+	room   string // copy of info.RoomName
 	info   *livekit.EgressInfo
 	record *meshpb.Recording
 	file   int // index of this job's file in info.FileResults
@@ -135,6 +136,7 @@ func (j *job) start(room *meshpb.Room) (err error) {
 	}
 	j.recorder = recorder.Start(cfg)
 	if room != nil {
+		j.checkPause()
 		var leave func()
 		if leave, err = j.enter(room); err == nil {
 			j.leave = leave

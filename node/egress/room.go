@@ -64,8 +64,8 @@ func (j *job) changed(tracks []media.Recordable, participants []*livekit.Partici
 		}
 		return !readable
 	})
-	scene, muteChanged := j.roomState.update(tracks, participants)
-	j.recorder.Record(scene)
+	muteChanged := j.roomState.update(tracks, participants)
+	j.roomState.send(j.recorder)
 	if l := j.audioSink.Load(); l != nil && muteChanged {
 		l.Mute(len(tracks) > 0 && tracks[0].Info.Muted)
 	}

@@ -37,6 +37,8 @@ type roomState struct {
 	muted                 bool // whether the first track is muted
 	first                 *plan.FirstTrack
 	latest                recorder.Scene
+	paused                bool
+	pausedUntil           time.Time
 	sides                 map[string]compose.Side // stereo channel by audio track SID
 }
 
@@ -102,8 +104,8 @@ func (r *roomState) whyEmpty() string {
 	return none
 }
 
-// update returns what to record of the room's tracks and participants.
-func (r *roomState) update(tracks []media.Recordable, participants []*livekit.ParticipantInfo) (scene recorder.Scene, muteChanged bool) {
+// update notes what to record of the room's tracks and participants.
+func (r *roomState) update(tracks []media.Recordable, participants []*livekit.ParticipantInfo) (muteChanged bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	tracks, levelOnly := r.splitLevelOnly(tracks)
@@ -132,7 +134,7 @@ func (r *roomState) update(tracks []media.Recordable, participants []*livekit.Pa
 	}
 	was := r.muted
 	r.muted = len(tracks) > 0 && tracks[0].Info.Muted
-	return r.latest, r.muted != was
+	return r.muted != was
 }
 
 // splitLevelOnly separates the audio tracks of a video-only composite, which it reads only to find the active speaker.
@@ -252,5 +254,5 @@ func (r *roomState) setLayout(layout string, to *recorder.Recorder) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.latest.Layout = layout
-	to.Record(r.latest)
+	to.Record(r.scene())
 }

@@ -13,11 +13,11 @@ func TestOnlyARecordedParticipantCanBeLost(t *testing.T) {
 		r := &roomState{plan: &plan.Plan{Identity: "ann"}}
 		r.update(nil, ann)
 		r.lose(lost)
-		if scene, _ := r.update(nil, nil); scene.Lost != want {
-			t.Errorf("after the loss of %s, Lost is %t", lost, scene.Lost)
+		if r.update(nil, nil); r.scene().Lost != want {
+			t.Errorf("after the loss of %s, Lost is %t", lost, !want)
 		}
 		r.update(nil, ann)
-		if scene, _ := r.update(nil, nil); scene.Lost {
+		if r.update(nil, nil); r.scene().Lost {
 			t.Errorf("the loss of %s outlasts a return and a departure", lost)
 		}
 	}

@@ -114,6 +114,7 @@ func (l *loop) wait(ctx context.Context) statemachine.Event {
 	case <-j.recordChanged:
 		return statemachine.Event{Kind: statemachine.RecordChanged}
 	case <-l.ticks:
+		j.checkPause()
 		return statemachine.Event{Kind: statemachine.Tick, At: j.clock.now(), EmptySince: j.abandonedSince()}
 	case why := <-j.stop:
 		stop := statemachine.Event{Kind: statemachine.Stop, At: j.clock.now(), Reason: why, EmptySince: j.emptySince()}

@@ -33,7 +33,7 @@ type runner struct {
 func (r *runner) newJob(p *plan.Plan, info *livekit.EgressInfo, rec *meshpb.Recording) *job {
 	j := &job{
 		env: r.env, topology: r.topology, registry: r.registry, workspace: r.workspace,
-		file: currentFile(rec, info), plan: p, info: info, record: rec, term: int(rec.Term),
+		file: currentFile(rec, info), plan: p, room: info.RoomName, info: info, record: rec, term: int(rec.Term),
 		log: r.log.With("room", info.RoomName, "egress", info.EgressId), recordChanged: make(chan struct{}, 1),
 		started: make(chan time.Time, 1), stop: make(chan statemachine.Reason, 1), failed: make(chan error, 1), leave: func() {},
 		healthySince: time.Now(), resumes: rec.Term > 0, writer: newWriterID(rec.Term, r.cluster.Self()),
@@ -63,6 +63,7 @@ func (r *runner) add(j *job) error {
 	}
 	id := j.info.EgressId
 	r.jobs[id] = j
+	j.checkPause() // CheckPauses could not find the job until now
 	r.unit.Go(&r.wg, func() {
 		if j.unit.Do(func() { j.run(r.ctx) }) != nil {
 			j.abandon(r.ctx)

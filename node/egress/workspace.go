@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -33,6 +34,7 @@ type workspace struct {
 	deleted         func(room, egressID string) bool // may be nil
 	resumes         func(*livekit.EgressInfo) bool   // may be nil
 	continues       func(*livekit.EgressInfo) bool   // may be nil
+	pause           func(room string) time.Duration  // may be nil
 	skipComposition bool
 	checkSpace      func(dir string) error
 	// converting is a semaphore that limits concurrent conversions.
