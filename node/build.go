@@ -92,7 +92,7 @@ func (b *builder) build() (*Node, error) {
 	b.meetings = meet.New(b.deps, meet.Options{
 		Regions: pageRegions(b.mesh), AutoCreates: b.rooms.AutoCreates, Fits: b.rooms.Fits,
 		Transcriber: b.transcriber, Files: b.files, Audit: auditLog.Called,
-		Recordings: recorder.List, History: b.history, CatchUp: b.mesh.CatchUp,
+		Recordings: recorder.List, CheckPauses: recorder.CheckPauses, History: b.history, CatchUp: b.mesh.CatchUp,
 	})
 	b.keep(b.meetings)
 	phone.UseMeetings(b.meetings.Phones())
@@ -104,6 +104,7 @@ func (b *builder) build() (*Node, error) {
 	recorder.DiscardIf(b.files.Discarded)
 	recorder.ResumeAfterRestart(b.meetings.OwnsRecording)
 	recorder.ContinueWhileEmpty(b.meetings.OutlastsEmptyRoom)
+	recorder.PauseLiveFor(b.meetings.StreamPause)
 	n, err := b.buildFrontend(auditLog, agents, streams.AdmitWHIP)
 	if err != nil {
 		return nil, err

@@ -93,10 +93,13 @@ func (s *Service) buildActivities(rooms webapi.Rooms) {
 		Log: d.Log, Faults: d.Faults, Cluster: d.Cluster, Store: d.Store, Quorum: quorum, DataDir: d.Config.DataDir,
 		DraftLife: s.linkLife(), ResultLife: s.retention(),
 	})
-	s.streams = streaming.New(s.api, rooms, streaming.Options{Log: d.Log, Quorum: quorum, Servers: s.cfg.StreamServers})
+	s.streams = streaming.New(s.api, rooms, streaming.Options{
+		Log: d.Log, Quorum: quorum, Servers: s.cfg.StreamServers, Cluster: d.Cluster,
+		Egress: s.opts.Recordings, CheckPauses: s.opts.CheckPauses,
+	})
 }
 
-// buildCall builds what every meeting uses. It needs the groups.
+// buildCall builds what every meeting uses. It needs the activities.
 func (s *Service) buildCall(rooms webapi.Rooms) {
 	d := &s.deps
 	s.chat = chat.New(s.api, rooms, chat.Options{Config: &d.Config, Cluster: d.Cluster, Raft: d.Raft, Store: d.Store})
@@ -106,6 +109,7 @@ func (s *Service) buildCall(rooms webapi.Rooms) {
 	s.controls = controls.New(s.api, controls.Options{
 		Log: d.Log, Faults: d.Faults, Store: d.Store, Node: d.Cluster.Self(), Quorum: d.Raft.Quorum, Rooms: rooms,
 		Transcriber: s.opts.Transcriber, Close: s.closeRooms, Move: s.groups.Move, Occupied: s.occupied,
+		PauseStreams: s.streams.ConfirmPause,
 	})
 	s.admission = admission.New(s.ctx, s.api, admission.Options{
 		Config: &d.Config, Log: d.Log, Store: d.Store, Now: d.Cluster.Now, Keys: d.Keys, Rooms: rooms,

@@ -77,5 +77,6 @@ func (s *Service) observeDeparture(d events.Departure) {
 func (s *Service) observeConnection(e connevent.Event) {
 	if _, ok := directory.MeetingID(e.Join.Room); ok {
 		s.usage.Connection(e)
+		s.controls.NoteConnection(e)
 	}
 }

@@ -47,6 +47,8 @@ type Options struct {
 	History     *sessions.Service
 	// Recordings is like ListEgress. It reads only memory, so pages may poll it.
 	Recordings func(*livekit.ListEgressRequest) *livekit.ListEgressResponse
+	// CheckPauses is egress.Service.CheckPauses.
+	CheckPauses func(selects func(room string) bool) (paused []string)
 	// CatchUp waits briefly until this node has applied the Raft leader's log, and reports whether it has.
 	CatchUp func(context.Context) bool
 	// Audit writes a host's action to the audit log.
@@ -108,6 +110,9 @@ func (s *Service) OwnsRecording(info *livekit.EgressInfo) bool { return s.files.
 func (s *Service) OutlastsEmptyRoom(info *livekit.EgressInfo) bool {
 	return s.AwaitsGroups(info.RoomName) && (s.OwnsRecording(info) || s.streams.IsOwn(info))
 }
+
+// StreamPause is streaming.Service.Pause.
+func (s *Service) StreamPause(room string) time.Duration { return s.streams.Pause(room) }
 
 // Describe is recordings.Routes.Describe.
 func (s *Service) Describe(room string, started time.Time) document.Meeting {

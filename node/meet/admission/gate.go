@@ -78,6 +78,7 @@ func (s *Service) CheckJoin(j *signal.Join) error {
 	if since := c.Controls.AdmittedSince(c.Standing, c.Proof, s.api.Now()); since != 0 && !j.Reconnect {
 		j.Admitted = s.opts.Now().Add(-max(0, s.api.Now().Sub(time.UnixMilli(since))))
 	}
+	s.api.Decisions.NoteSidelined(c.Controls, &c.Standing)
 	j.Claims = j.Claims.Clone()
 	credentials.Grant(j.Claims, c.Controls, c.Standing)
 	credentials.DescribeCompanion(j.Claims.Attributes, s.api.Decisions.Companion(c.Controls, j.Claims.Identity))

@@ -51,7 +51,10 @@ func (s *Service) list(c *webapi.Call) (any, error) {
 	// The entries of an earlier room may not have been swept yet.
 	openedMs := s.opts.Raft.State().Room(c.Here).GetCreatedMs()
 	stays = slices.DeleteFunc(stays, func(stay *meetpb.Stay) bool { return stay.LeftMs < openedMs })
-	reader := disclosure.Recipient{Admitted: c.Controls.ChatPeriods(c.Standing, stays)}
+	reader := disclosure.Recipient{
+		Admitted:  c.Controls.ChatPeriods(c.Standing, stays),
+		Sidelined: c.Controls.SidelinedPeriods(c.Standing, s.api.Now()),
+	}
 	for _, row := range slices.Backward(s.messages(c.Here, m)) {
 		unswept := row.table == s.inRooms && row.Value.SentMs < openedMs
 		item := disclosure.Item{Kind: disclosure.Message, Made: time.UnixMilli(row.Value.SentMs)}

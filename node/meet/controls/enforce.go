@@ -63,6 +63,7 @@ func (s *Service) enforceLocally(ctx context.Context, room string) (occupied boo
 	case roomRunning:
 		s.watched.setSignIns(room, s.signInsOf(m, local))
 		err = cmp.Or(s.enforce(here, m, local), s.opts.Occupied(ctx, m, room, local))
+		s.markMissing(m, room, all)
 	case roomOver:
 		err = s.clear(here, id, room, local)
 	}
@@ -108,6 +109,7 @@ func (s *Service) enforce(ctx context.Context, m *meetpb.Meeting, seated []webap
 func (s *Service) lookUp(c rights.Controls, p webapi.Occupant) participant {
 	seat, _ := credentials.SeatOf(p.Attributes)
 	standing := s.api.Decisions.Standing(c.Meeting, seat.Attendee)
+	s.api.Decisions.NoteSidelined(c, &standing)
 	return participant{
 		Occupant: p, seat: seat, standing: standing,
 		proof:     s.api.Checker.OfSeat(c.Meeting, seat),

@@ -2,7 +2,6 @@ package controls
 
 import (
 	"cmp"
-	"slices"
 
 	"maille/node/api"
 	"maille/node/meet/credentials"
@@ -71,24 +70,25 @@ func (s *Service) Restrict(c *webapi.Call, subject string, on bool) error {
 	if err != nil {
 		return err
 	}
-	var present []string
-	for _, a := range attendeesOf(seated) {
-		present = append(present, string(a))
-	}
-	slices.Sort(present)
-	return s.api.Decisions.Keep(c.Ctx, c.Controls, subject, &meetpb.Decision{On: on, Present: slices.Compact(present)})
+	spared := present(seated, s.api.Decisions.Sessions(c.Controls), s.api.Now())
+	return s.api.Decisions.Keep(c.Ctx, c.Controls, subject, &meetpb.Decision{On: on, Present: spared})
 }
 
 func (s *Service) lock(c *webapi.Call) (any, error) {
-	switch _, on, err := c.Toggle(); {
+	_, on, err := c.Toggle()
+	switch {
 	case err != nil:
-		return nil, err
-	case on && c.Controls.InForce(c.Controls.Lock): // a retry must not shut out those who are reconnecting
-		return nil, s.api.Decisions.Repeat(c.Ctx, c.Meeting, decisions.AboutLock, c.Controls.Lock)
-	case on:
-		return nil, s.Restrict(c, decisions.AboutLock, true)
+	case !on:
+		return nil, s.api.Decisions.Keep(c.Ctx, c.Controls, decisions.AboutLock, new(meetpb.Decision))
+	case c.Controls.InForce(c.Controls.Lock): // a retry must not shut out those who are reconnecting
+		err = s.api.Decisions.Repeat(c.Ctx, c.Meeting, decisions.AboutLock, c.Controls.Lock)
+	default:
+		err = s.Restrict(c, decisions.AboutLock, true)
 	}
-	return nil, s.api.Decisions.Keep(c.Ctx, c.Controls, decisions.AboutLock, new(meetpb.Decision))
+	if err != nil {
+		return nil, err
+	}
+	return nil, s.opts.PauseStreams(c)
 }
 
 // decideAbout is like decide, for a guest or user who has joined with a browser.

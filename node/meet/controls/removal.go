@@ -50,7 +50,13 @@ func (s *Service) expel(c *webapi.Call, toWaitingRoom bool) error {
 	}
 	name = webapi.Truncate(webapi.OneLine(name), webapi.NameLimit)
 	removal := &meetpb.Decision{On: true, Waiting: toWaitingRoom, Name: name}
-	return cmp.Or(s.decide(c, decisions.AboutRemoval+string(a), removal), err)
+	if err := s.api.Decisions.Keep(c.Ctx, c.Controls, decisions.AboutRemoval+string(a), removal); err != nil {
+		return err
+	}
+	if toWaitingRoom {
+		err = cmp.Or(s.opts.PauseStreams(c), err)
+	}
+	return cmp.Or(s.apply(c), err)
 }
 
 // Absent lists those whom hosts have sent to the waiting room, and the removals that they can undo. A removed phone

@@ -3,7 +3,7 @@
 // An action (moderate.go, hands.go, removal.go, webinar.go) stores a decision and applies it to the room: plan.go
 // decides what each participant needs, and enforce.go does it. Each node also applies the policy to its own
 // participants, which covers concurrent joins, failed calls, healed partitions and sign-outs. A participant's token is
-// only renewed while they are connected, so this ends its renewal too.
+// only renewed while they are connected, so this ends its renewal too. presence.go says whom a lock spares.
 package controls
 
 import (
@@ -35,6 +35,8 @@ type Options struct {
 	Close func(ctx context.Context, id string) bool
 	// Move sends a participant to the room in which they belong.
 	Move func(ctx context.Context, c rights.Controls, p webapi.Occupant, to string) error
+	// PauseStreams returns once the live outputs have paused for the closed session that a host has just started.
+	PauseStreams func(c *webapi.Call) error
 	// Occupied is called regularly with the participants that this node has in a room, and for a while after the
 	// last has left.
 	Occupied func(ctx context.Context, m *meetpb.Meeting, room string, local []webapi.Occupant) error

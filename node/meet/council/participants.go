@@ -13,6 +13,7 @@ import (
 	"maille/node/meet/webapi"
 	"maille/node/room/disclosure"
 	"maille/node/room/roster"
+	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 	roompb "maille/proto/room"
 )
@@ -38,6 +39,9 @@ func (s *Service) describe(m *meetpb.Meeting, seated []webapi.Occupant) (people 
 		person := procedure.Participant{
 			ID: seat.Attendee, Name: p.Name, User: signin.UserOf(seat.Session(m)), Group: directory.GroupOf(p.Room),
 			JoinedMs: p.JoinedAtMs, Hidden: !disclosure.Allows(disclosure.Audience, presence),
+		}
+		if livekit.Sidelined(p.ParticipantInfo) {
+			person.Group = procedure.NoRoom
 		}
 		if user := s.users.Get(person.User); user.GetEmailTrusted() {
 			person.Address = names.LowerASCII(user.Email)

@@ -64,6 +64,7 @@ const (
 	AboutChat        = "chat" // late joiners see earlier messages
 	AboutReopening   = "reopened"
 	AboutPrivateChat = "private-chat"
+	AboutStream      = "stream" // the live outputs continue in a closed session
 	aboutChatClosed  = "chat-closed"
 	aboutChatOff     = "chat-off"
 	// These are followed by an attendee.
@@ -83,6 +84,7 @@ type Store struct {
 	table, admissions, hands, assignments *store.Table[*meetpb.Decision]
 	companions                            *store.Table[*meetpb.Decision]
 	moves                                 *store.Table[*meetpb.Move]
+	sessions                              *store.Table[*meetpb.Session]
 	groups                                *store.Table[*meetpb.Groups]
 	now                                   func() time.Time
 }
@@ -96,6 +98,7 @@ func Open(s *store.Store, now func() time.Time) *Store {
 		assignments: store.NewTable[*meetpb.Decision](s, assignmentKind, nil),
 		companions:  store.NewTable[*meetpb.Decision](s, companionKind, nil),
 		moves:       store.NewTable[*meetpb.Move](s, moveKind, nil),
+		sessions:    store.NewTable[*meetpb.Session](s, sessionKind, nil),
 		groups:      store.NewTable[*meetpb.Groups](s, groupKind, nil),
 		now:         now,
 	}
@@ -174,6 +177,7 @@ func (ds *Store) Standing(m *meetpb.Meeting, a rights.Attendee) rights.Standing 
 	}
 	s.Hand, _ = ds.hands.Get(directory.RoundKey(m, a.Person()))
 	s.Assignment, _ = ds.assignments.Get(directory.RoundKey(m, a.Person()))
+	s.Sidelined, _ = ds.assignments.Get(sidelinedKey(m, a))
 	if a.Kind() == rights.Phone {
 		s.Name = about(AboutName)
 	}
@@ -200,6 +204,29 @@ func (ds *Store) Removed(c rights.Controls) (out []rights.Standing) {
 	return out
 }
 
+// Cohosts returns the co-hosts, including those who are absent.
+func (ds *Store) Cohosts(c rights.Controls) (cohosts []rights.Attendee) {
+	prefix := directory.RoundKey(c.Meeting, AboutCohost)
+	for _, row := range ds.table.List(prefix) {
+		if a := rights.Attendee(strings.TrimPrefix(row.ID, prefix)); c.Role(ds.Standing(c.Meeting, a)) == rights.Cohost {
+			cohosts = append(cohosts, a)
+		}
+	}
+	return cohosts
+}
+
+// Closings returns the decisions that make, or have made, a closed session.
+func (ds *Store) Closings(c rights.Controls) []rights.Closing {
+	prefix, removals := directory.RoundKey(c.Meeting, AboutRemoval), make(map[rights.Attendee]*meetpb.Decision)
+	for _, row := range ds.table.List(prefix) {
+		removals[rights.Attendee(strings.TrimPrefix(row.ID, prefix))] = row.Value
+	}
+	return c.Closings(removals)
+}
+
+// StreamConsent returns the last decision AboutStream, or nil.
+func (ds *Store) StreamConsent(m *meetpb.Meeting) *meetpb.Decision { return ds.get(m, AboutStream) }
+
 // Stamp returns the current time, or else a time after the decisions in c, which another node's clock may have dated.
 func (ds *Store) Stamp(c rights.Controls) int64 {
 	lastMs := max(c.FinishedMs, c.Screening.GetMadeMs(), c.Screen.GetMadeMs(), c.Webinar.GetMadeMs())
@@ -216,6 +243,7 @@ func (ds *Store) Put(c rights.Controls, subject string, d *meetpb.Decision) erro
 	keepsOut := subject == AboutLock || strings.HasPrefix(subject, AboutRemoval)
 	if keepsOut {
 		d.EarlierMs = rights.History(old)
+		d.WasWaiting = old.GetOn() && (old.Waiting || old.WasWaiting)
 	}
 	d.Lasting = d.On && (keepsOut || subject == AboutScreening)
 	d.MadeMs = max(ds.Stamp(c), old.GetMadeMs()+1)
@@ -297,6 +325,7 @@ func (ds *Store) Finish(m *meetpb.Meeting, sid string, leftovers bool) error {
 	current := func(row store.Row[*meetpb.Decision]) bool { return row.Value.MadeMs > c.FinishedMs }
 	rows := slices.Concat(
 		ds.table.List(round), ds.admissions.List(round), ds.hands.List(round), ds.companions.List(round))
+	leftovers = leftovers || len(ds.Sessions(c)) > 0
 	if leftovers || c.Groups.GetOpenedMs() > c.FinishedMs || slices.ContainsFunc(rows, current) {
 		return ds.Put(c, aboutFinish+sid, &meetpb.Decision{On: true})
 	}

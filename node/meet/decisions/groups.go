@@ -97,3 +97,15 @@ func (ds *Store) RecentMove(m *meetpb.Meeting, a rights.Attendee) *meetpb.Move {
 	move, _ := ds.moves.Get(directory.RoundKey(m, string(a)))
 	return move
 }
+
+func sidelinedKey(m *meetpb.Meeting, a rights.Attendee) string {
+	return directory.RoundKey(m, a.Person()+"/sidelined")
+}
+
+// NoteSidelined brings s.Sidelined up to date, even if it cannot be stored.
+func (ds *Store) NoteSidelined(c rights.Controls, s *rights.Standing) {
+	record, changed := c.SidelinedRecord(*s, ds.now())
+	if s.Sidelined = record; changed {
+		_ = ds.assignments.Put(sidelinedKey(c.Meeting, s.Attendee), record) // maille status reports a full quota
+	}
+}

@@ -20,6 +20,8 @@ type view struct {
 	MayChoose bool   `json:"may_choose"`
 	// Invited is the group that the caller is asked to join, because they are a companion.
 	Invited string `json:"invited,omitempty"`
+	// Sidelined is true while the caller receives nothing from the main room.
+	Sidelined bool `json:"sidelined,omitempty"`
 	// Home is the group to which the caller can return from the main room, if MayReturn is true.
 	Home      string `json:"home,omitempty"`
 	MayReturn bool   `json:"may_return,omitempty"`
@@ -52,6 +54,7 @@ type personView struct {
 	In          string `json:"in"`
 	Stays       string `json:"stays,omitempty"`
 	Interpreter bool   `json:"interpreter,omitempty"`
+	Sidelined   bool   `json:"sidelined,omitempty"`
 	// Party is the same number for an interpreter and those who stay with them.
 	Party uint32 `json:"party,omitempty"`
 }
@@ -70,7 +73,7 @@ func (s *Service) show(c *webapi.Call) (any, error) {
 	}
 	if open != nil {
 		v.Home, v.MayReturn = c.Controls.HomeGroup(c.Standing), open.MayReturn
-		v.Invited = c.Controls.Invitation(c.Standing, now)
+		v.Invited, v.Sidelined = c.Controls.Invitation(c.Standing, now), c.Controls.IsSidelined(c.Standing, now)
 		v.Help = (moderates || v.Own == "") && s.needsHelp(c.Controls, "")
 	}
 	if moderates && open != nil && v.Own != "" {
@@ -103,6 +106,7 @@ func (s *Service) describe(c *webapi.Call, all []webapi.Occupant) (people []pers
 		if seat, seated := credentials.SeatOf(p.Attributes); seated {
 			standing := s.api.Decisions.Standing(c.Meeting, seat.Attendee)
 			person.ID, person.Role, person.Stays = seat.Attendee, c.Controls.Role(standing), ""
+			person.Sidelined = c.Controls.IsSidelined(standing, s.api.Now())
 			person.Interpreter = c.Controls.InForce(standing.Interpreter)
 			person.Party = c.Controls.OpenGroups(s.api.Now()).GetParties()[seat.Attendee.Person()]
 			switch {

@@ -34,7 +34,7 @@ func (s *Service) finishAbandoned(ctx context.Context) {
 			if !s.opts.Quorum() || !s.abandoned(row.Value) || !s.api.CatchUp() {
 				continue
 			}
-			switch p, committed, err := s.finish(ctx, row.ID, unattended); {
+			switch p, committed, err := s.finish(ctx, row.ID, unattended, witnesses{}); {
 			case err != nil && !warned[row.ID]:
 				warned[row.ID] = true
 				s.opts.Log.Warn("a vote is not counted yet; retrying", "meeting", row.Value.Meeting, "err", err)

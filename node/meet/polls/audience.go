@@ -1,6 +1,7 @@
 package polls
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
@@ -17,6 +18,9 @@ import (
 
 // readerLimit is twice the largest electorate, and takes 36 kB of a poll's entry.
 const readerLimit = 2000
+
+// witnessTimeout is far more than a healthy room takes to list its participants.
+const witnessTimeout = time.Second
 
 var errReaders = webapi.Fail(http.StatusConflict, "audience_size",
 	fmt.Sprintf("an audience other than everyone can have %d participants", readerLimit))
@@ -56,6 +60,41 @@ func fixReaders(p *meetpb.Poll, chair rights.Attendee, present []procedure.Parti
 	return nil
 }
 
+// witnesses says who was not kept out when a vote of the members ended. The vote stores this, because the decisions
+// from which it follows lapse at a recess.
+type witnesses struct {
+	persons      []string
+	unrestricted bool
+}
+
+// witnessesOf leaves out the participants of a room that does not answer, which must not delay a count.
+func (s *Service) witnessesOf(c *webapi.Call, p *meetpb.Poll) (w witnesses) {
+	if !procedure.OfMembers(p) || !isRunning(p) || !c.Controls.IsCurrent(p.Round, p.OpenedMs) {
+		return w
+	}
+	ctx, cancel := context.WithTimeout(c.Ctx, witnessTimeout)
+	defer cancel()
+	present, _ := s.councils.Participants(ctx, c.Meeting)
+	attendees := s.api.Decisions.Cohosts(c.Controls)
+	for _, other := range present {
+		attendees = append(attendees, other.ID)
+	}
+	listed := make(map[string]bool)
+	for _, v := range p.Roll {
+		listed[v.Person] = true
+	}
+	for _, a := range attendees {
+		removed := c.Controls.InForce(s.api.Decisions.Standing(c.Meeting, a).Removal)
+		if !listed[a.Person()] && !removed && len(w.persons) < readerLimit {
+			listed[a.Person()], w.persons = true, append(w.persons, a.Person())
+		}
+	}
+	stranger := rights.Standing{Attendee: rights.Attendee(rights.Guest + "-")}
+	w.unrestricted = c.Controls.Decide(stranger, rights.Proof{}, s.api.Now()) == rights.Admitted &&
+		len(s.api.Decisions.Removed(c.Controls)) == 0
+	return w
+}
+
 // isAddressedTo reports whether a person is in a poll's audience.
 func isAddressedTo(p *meetpb.Poll, a rights.Attendee) bool {
 	to := disclosure.Recipient{Info: &livekit.ParticipantInfo{Identity: a.Person()}}
@@ -80,7 +119,7 @@ func (s *Service) readerOf(c *webapi.Call) reader {
 }
 
 // maySee shows a poll to the hosts, and to those in its audience who were admitted when it ended. After the rooms have
-// closed for a recess, the voters keep their votes, and a clerk those of the members.
+// closed for a recess, the voters keep their votes, and a clerk the members' votes from which they were not kept out.
 func (r reader) maySee(p *meetpb.Poll) bool {
 	role, current := r.Role(), r.Controls.IsCurrent(p.Round, p.OpenedMs)
 	sameSitting := r.now.Sub(time.UnixMilli(p.OpenedMs)) < procedure.SittingGap
@@ -91,9 +130,11 @@ func (r reader) maySee(p *meetpb.Poll) bool {
 		return role.Moderates()
 	case !current && !sameSitting:
 		return false
-	case slices.ContainsFunc(p.Roll, r.casts), !current && role.Moderates() && procedure.OfMembers(p):
+	case slices.ContainsFunc(p.Roll, r.casts):
 		return true
-	case !current, !role.Moderates() && !isAddressedTo(p, r.Pass.Attendee):
+	case !current:
+		return role.Moderates() && (p.Unrestricted || slices.Contains(p.Witnesses, r.Pass.Attendee.Person()))
+	case !role.Moderates() && !isAddressedTo(p, r.Pass.Attendee):
 		return false
 	}
 	item := disclosure.Item{Kind: disclosure.Message}

@@ -40,7 +40,7 @@ func (s *Service) finishFor(c *webapi.Call, how ending) error {
 	if err != nil {
 		return err
 	}
-	p, _, err := s.finish(c.Ctx, row.ID, how)
+	p, _, err := s.finish(c.Ctx, row.ID, how, s.witnessesOf(c, row.Value))
 	switch cancelled := p.GetCancellation() != meetpb.Poll_NONE; {
 	case err == nil && cancelled && how == byCount:
 		return errCancelled
@@ -52,7 +52,9 @@ func (s *Service) finishFor(c *webapi.Call, how ending) error {
 
 // finish closes a poll, and counts or cancels it. Any node can repeat it, from any state. It returns the result, and
 // whether this call has committed it.
-func (s *Service) finish(ctx context.Context, key string, how ending) (_ *meetpb.Poll, committed bool, _ error) {
+func (s *Service) finish(
+	ctx context.Context, key string, how ending, w witnesses,
+) (_ *meetpb.Poll, committed bool, _ error) {
 	meeting, _, _ := strings.Cut(key, "/")
 	row := pollRow{ID: key}
 	err := s.change(ctx, meeting, func(tx *store.Tx) error {
@@ -67,6 +69,8 @@ func (s *Service) finish(ctx context.Context, key string, how ending) (_ *meetpb
 			return webapi.ErrUnavailable
 		case p.State == meetpb.Poll_CLOSED:
 			return nil
+		case p.State == meetpb.Poll_OPEN:
+			p.Witnesses, p.Unrestricted = w.persons, w.unrestricted
 		}
 		committed = true
 		return s.conclude(ctx, tx, row, how)

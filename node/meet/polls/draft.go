@@ -104,7 +104,7 @@ func (s *Service) lookUp(c *webapi.Call) (pollRow, error) {
 		}
 		p, ok = s.polls.Get(key)
 	}
-	if !ok {
+	if !ok || p.State == meetpb.Poll_CLOSED && !s.readerOf(c).maySee(p) {
 		return pollRow{}, errNoPoll
 	}
 	c.Setting = c.R.PathValue("item")
@@ -118,7 +118,7 @@ func (s *Service) remove(c *webapi.Call) (any, error) {
 	err := s.change(c.Ctx, c.Meeting.Id, func(tx *store.Tx) error {
 		p, ok := s.polls.Get(keyOf(c))
 		switch {
-		case !ok:
+		case !ok, !s.readerOf(c).maySee(p):
 			return nil
 		case p.State == meetpb.Poll_OPEN:
 			return errRunning

@@ -95,13 +95,14 @@ func propose(present []procedure.Participant, group string, earlier []*meetpb.Po
 	return out
 }
 
-// proposeFor only follows the votes of the chair's room, so that a jury's vote does not change the next one of all.
+// proposeFor only follows the votes of the chair's room, so that a jury's vote does not change the next one of all. It
+// ignores those that the chair may not see, whose rolls the proposal would reveal.
 func (s *Service) proposeFor(c *webapi.Call, present []procedure.Participant) proposal {
-	group := directory.GroupOf(c.Here)
+	group, r := directory.GroupOf(c.Here), s.readerOf(c)
 	var earlier []*meetpb.Poll
 	for _, row := range s.inOrder(c.Meeting.Id) {
 		p := row.Value
-		if p.Group == group && !procedure.OfMembers(p) && c.Controls.IsCurrent(p.Round, p.OpenedMs) {
+		if p.Group == group && !procedure.OfMembers(p) && c.Controls.IsCurrent(p.Round, p.OpenedMs) && r.maySee(p) {
 			earlier = append(earlier, p)
 		}
 	}

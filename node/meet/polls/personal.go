@@ -101,6 +101,7 @@ func anonymise(p *meetpb.Poll, who Subject) {
 		if i := slices.Index(p.Readers, v.Person); i >= 0 {
 			p.Readers[i] = "" // deleting the last one would address everyone
 		}
+		p.Witnesses = slices.DeleteFunc(p.Witnesses, func(person string) bool { return person == v.Person })
 		v.Person, v.Name, v.User, v.Address = "", "", "", ""
 	}
 }

@@ -4,6 +4,8 @@
 //   - admission.go decides who may be in a meeting, and in which role.
 //   - routes.go has the rule of each route.
 //   - groups.go decides in which of a meeting's rooms a person belongs.
+//   - sidelined.go decides who receives nothing from the main room, although they are in it.
+//   - closings.go decides when a closed session pauses the live outputs.
 //   - replay.go decides which earlier chat messages a person may read.
 package rights
 
@@ -76,8 +78,8 @@ const (
 	// closedPeriod is how long only a host can reopen a meeting that was ended. Afterwards the link works as usual, for
 	// the next meeting of a series.
 	closedPeriod = time.Hour
-	// resumePeriod is longer than a failover, during which a participant can be missing from the list of those present.
-	resumePeriod = time.Minute
+	// ResumePeriod is longer than a failover, during which a participant can be missing from the room's list.
+	ResumePeriod = time.Minute
 )
 
 // Controls holds the hosts' decisions about a meeting's current round. A decision that was not made is nil.
@@ -111,6 +113,8 @@ type Standing struct {
 	Name        *meetpb.Decision // of a phone caller
 	// Assignment replaces the group in which the person was when the groups opened.
 	Assignment *meetpb.Decision
+	// Sidelined is as a node has last noted it; see SidelinedRecord.
+	Sidelined *meetpb.Decision
 	// FormerHost makes a user of a host who has been replaced.
 	FormerHost bool
 	Owner      bool // the person owns the meeting, or its hosts have no accounts
@@ -294,5 +298,5 @@ func (c Controls) AdmittedPeriods(s Standing, p Proof, now time.Time) []disclosu
 
 // spans reports whether the holder's session was running at the given time.
 func (p Proof) spans(ms int64, now time.Time) bool {
-	return p.JoinedMs != 0 && p.JoinedMs < ms && (p.SeenMs >= ms || p.Resuming && now.Sub(time.UnixMilli(ms)) < resumePeriod)
+	return p.JoinedMs != 0 && p.JoinedMs < ms && (p.SeenMs >= ms || p.Resuming && now.Sub(time.UnixMilli(ms)) < ResumePeriod)
 }

@@ -96,8 +96,9 @@ var rules = map[string]Audience{
 	"POST ~/council/members": Hosts,
 	"POST ~/council/rules":   Hosts,
 
-	"POST ~/stream/start": Hosts,
-	"POST ~/stream/stop":  Moderators, // a clerk must be able to close a session
+	"POST ~/stream/start":    Hosts,
+	"POST ~/stream/continue": Hosts,
+	"POST ~/stream/stop":     Moderators, // a clerk must be able to close a session
 
 	"POST ~/admit":           Moderators,
 	"POST ~/refuse":          Moderators,

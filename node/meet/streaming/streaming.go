@@ -1,5 +1,6 @@
 // Package streaming lets hosts stream a meeting's main room to one of the RTMP servers that the operator has listed. It
 // has no state of its own: egress knows the streams, and keeps their keys out of its responses, webhooks and logs.
+// pause.go keeps a closed session out of them.
 package streaming
 
 import (
@@ -16,6 +17,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/api"
+	"maille/node/cluster"
 	"maille/node/meet/recordings"
 	"maille/node/meet/webapi"
 	"maille/proto/livekit"
@@ -43,6 +45,10 @@ type Options struct {
 	Quorum func() bool
 	// Servers are the URLs of the RTMP servers, without a stream key.
 	Servers []string
+	Cluster *cluster.Cluster
+	// Egress is like ListEgress, but reads only memory. CheckPauses is egress.Service.CheckPauses.
+	Egress      func(*livekit.ListEgressRequest) *livekit.ListEgressResponse
+	CheckPauses func(selects func(room string) bool) (paused []string)
 }
 
 // Service is safe for concurrent use.
@@ -53,11 +59,17 @@ type Service struct {
 }
 
 // New returns a Service whose routes are not registered yet.
-func New(rt *webapi.Router, rooms webapi.Rooms, o Options) *Service { return &Service{rt, o, rooms} }
+func New(rt *webapi.Router, rooms webapi.Rooms, o Options) *Service {
+	s := &Service{rt, o, rooms}
+	pauseMethod.Serve(o.Cluster, s.answerPause)
+	rt.Decisions.Watch(func(id string) { s.checkPauses(id) })
+	return s
+}
 
 // Serve registers the routes.
 func (s *Service) Serve() {
 	s.api.Meeting("POST /stream/start", s.start)
+	s.api.Meeting("POST /stream/continue", s.proceed)
 	s.api.Meeting("POST /stream/stop", s.stop)
 }
 
@@ -85,7 +97,7 @@ func (s *Service) running(ctx context.Context, room string) (own []string, exter
 	list, err := api.ListEgress.Call(ctx, s.rooms.Call, &livekit.ListEgressRequest{RoomName: room, Active: true})
 	for _, info := range list.GetItems() {
 		switch {
-		case !recordings.IsStreaming(info):
+		case !isLive(info):
 		case s.IsOwn(info):
 			own = append(own, info.EgressId)
 		default:

@@ -27,14 +27,20 @@ type View struct {
 	State   State    `json:"state"`
 	// ID tells one stream from the next.
 	ID string `json:"id,omitempty"`
+	// Closed is true if a live output runs during a closed session. Paused is then true too, unless a host lets it continue.
+	Closed bool `json:"closed,omitempty"`
+	Paused bool `json:"paused,omitempty"`
 }
 
-// Describe takes the egresses of the main room. It also reports an application's stream while that runs, because a
-// closed session would be just as public.
+// Describe takes the egresses of the main room. It also reports an application's stream while that runs, and any live
+// output that a closed session concerns.
 func (s *Service) Describe(c *webapi.Call, list []*livekit.EgressInfo) View {
 	v := View{State: Off}
 	if c.Role() == rights.Host {
 		v.Servers = s.opts.Servers
+	}
+	if session := s.sessionOf(c.Controls); session.Closed && c.Role().Moderates() && len(s.liveIn(c.Meeting.Id)) > 0 {
+		v.Closed, v.Paused = true, session.Paused
 	}
 	var last *livekit.EgressInfo
 	for _, info := range list {

@@ -13,13 +13,16 @@ import (
 	meetpb "maille/proto/meet"
 )
 
+// NoRoom is the Group of a participant who receives nothing from the room that they are in.
+const NoRoom = "-"
+
 // Participant is a person who is connected to one of the meeting's rooms.
 type Participant struct {
 	ID   rights.Attendee
 	Name string
 	// User and Address are only set for a signed-in user, and Address only if their provider has verified it.
 	User, Address string
-	// Group is "" for the main room.
+	// Group is "" for the main room, or NoRoom.
 	Group string
 	// JoinedMs is the Unix time of their earliest running session.
 	JoinedMs int64
