@@ -104,7 +104,15 @@ func Described(c rights.Controls, s rights.Standing) map[string]string {
 		livekit.RoleAttribute: string(role), livekit.WebinarAttribute: part,
 		livekit.InterpreterAttribute:    flag(c.InForce(s.Interpreter)),
 		livekit.PrivateChatOffAttribute: flag(!c.AllowsPrivateChat()),
+		livekit.SidelinedAttribute:      sidelinedValue(s.Sidelined),
 	}
+}
+
+func sidelinedValue(record *meetpb.Decision) string {
+	if record == nil || record.On {
+		return flag(record.GetOn())
+	}
+	return fmt.Sprint(record.MadeMs)
 }
 
 func flag(on bool) string {
