@@ -33,7 +33,9 @@ export async function streams(ctx) {
   await host.sees("#record", "Démarrer");
   await host.press("#lock", "Space");
   await host.escapeTo("#host-toggle");
-  await host.check("stream-closed-session", "#stream-warning", "huis clos");
+  await host.check("stream-paused", "#stream-warning", "suspendue");
+  await host.press("#stream-continue");
+  await host.check("stream-closed-session", "#stream-warning", "pas un huis clos");
   await host.press("#stream-stop");
   await until("the stream has ended", 20, () => server.exitCode !== null);
   await host.page.waitForSelector("#recording", { state: "hidden" });

@@ -211,6 +211,8 @@ async function visitGroup(ctx) {
   await user.check("group-question", "#groups-companion", "Finances");
   for (const control of ["#more", "#groups-toggle"]) await page.click(control);
   await shows(page, "#groups", fr.stays_companion);
+  await shows(page, "#groups .let-stay");
+  await shows(laptop, "#groups-companion", fr.groupsSidelined);
   await user.press("#groups-accept");
   await shows(laptop, "#groups-place", "Finances");
   await hears(laptop);

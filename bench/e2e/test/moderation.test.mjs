@@ -235,6 +235,11 @@ test("hosts are warned of a stream that fails, or that continues in a closed ses
   assert.equal(await warningAfter({ locked: true }), "streamContinues");
   assert.equal(await warningAfter({ locked: false, waiting: [ADA] }), "");
   assert.equal(await warningAfter({ waiting: [HELD] }), "streamContinues");
+  const stream = { state: "off", closed: true };
+  assert.equal(await warningAfter({ stream }), "streamContinues", "an application's HLS output");
+  assert.equal(await warningAfter({ stream: { ...stream, paused: true } }), "streamPaused");
+  await moderation.continueStream();
+  assert.deepEqual(client.takePosts(), [["/stream/continue", {}]]);
   assert.equal(await warningAfter({ stream: { id: "s", state: "failed" } }), "streamFailed");
   moderation.dismissStreamFailure();
   assert.equal(moderation.streamWarning, "");

@@ -31,7 +31,12 @@ import { describeRestrictions, hasNewKnock } from "./waitingroom.js";
  * @property {boolean} [recording] unlike the room's own flag, it is false for a stream alone
  * @property {Stream} [stream]
  *
- * @typedef {{state: "off" | "connecting" | "live" | "retrying" | "failed", id?: string, servers?: string[]}} Stream
+ * @typedef {object} Stream
+ * @property {"off" | "connecting" | "live" | "retrying" | "failed"} state
+ * @property {string} [id]
+ * @property {string[]} [servers]
+ * @property {boolean} [closed] a live output, possibly an application's, runs during a closed session
+ * @property {boolean} [paused] by that session
  *
  * @typedef {object} State
  * @property {Status} status
@@ -168,13 +173,14 @@ export class Moderation extends Store {
   }
 
   /**
-   * What hosts must know about the stream. A lock or the waiting room does not keep the public out.
-   * @returns {"" | "streamFailed" | "streamRetrying" | "streamContinues"} the key of a text
+   * What hosts must know about the stream.
+   * @returns {"" | "streamFailed" | "streamRetrying" | "streamPaused" | "streamContinues"} the key of a text
    */
   get streamWarning() {
-    const { status: { locked, waiting }, knownFailure } = this.state, { state, id } = this.stream;
+    const { status: { locked, waiting }, knownFailure } = this.state, { state, id, closed, paused } = this.stream;
     if (!this.moderates) return "";
-    if (this.streaming && (locked || waiting.some(({ held }) => held))) return "streamContinues";
+    if (paused) return "streamPaused";
+    if (closed || this.streaming && (locked || waiting.some(({ held }) => held))) return "streamContinues";
     return state === "retrying" ? "streamRetrying" : state === "failed" && id !== knownFailure ? "streamFailed" : "";
   }
 
@@ -182,6 +188,8 @@ export class Moderation extends Store {
 
   /** @param {{server: string, key: string}} destination */
   startStream(destination) { return this.#feed.command("/stream/start", destination); }
+
+  continueStream() { return this.#feed.command("/stream/continue"); }
 
   stopStream() { return this.#feed.command("/stream/stop"); }
 

@@ -24,6 +24,7 @@ import { groupOfRoom, mainRoomOf } from "./room.js";
  * @property {string} role
  * @property {string} in the ID of their group, or ""
  * @property {string} [stays] why they are not moved
+ * @property {boolean} [sidelined] they receive nothing from the main room, in which they have stayed as a companion
  * @property {boolean} [interpreter]
  * @property {number} [party] the same for an interpreter and those who stay with them
  *
@@ -34,6 +35,7 @@ import { groupOfRoom, mainRoomOf } from "./room.js";
  * @property {boolean} [may_return] to the main room, and from there to home
  * @property {string} [home]
  * @property {string} [invited] the ID of the group that waits for a companion, whom the server does not move unasked
+ * @property {boolean} [sidelined] see Person
  * @property {boolean} [help] the main room calls for a host
  * @property {string[]} [latecomers] the names of those who wait there without a host
  * @property {number} left_ms

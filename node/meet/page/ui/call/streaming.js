@@ -17,7 +17,7 @@ import {
  * @param {Moderation} moderation
  */
 export function streamControl(moderation) {
-  const { streaming, stream: { state, servers = [] }, controls: { feedback } } = moderation;
+  const { streaming, stream: { state, paused, servers = [] }, controls: { feedback } } = moderation;
   /** @param {any} event */
   const ask = ({ target }) => {
     fold(target.closest("#host"));
@@ -27,7 +27,7 @@ export function streamControl(moderation) {
   return streaming ? [
     actionButton(feedback, t("streamStop"), { id: "stream", class: "tonal destructive", icon: "stream" },
       () => moderation.stopStream()),
-    hint(t(`stream_${state}`), { id: "stream-state" }),
+    hint(t(paused ? "streamPaused" : `stream_${state}`), { id: "stream-state" }),
   ] : servers.length > 0 && button(t("streamStart"), { id: "stream", class: "tonal", icon: "stream" }, ask);
 }
 
@@ -59,12 +59,17 @@ function askDestination(moderation, servers) {
  */
 export function streamCard(moderation) {
   const { call, streamWarning: warning } = moderation;
+  const paused = warning === "streamPaused";
   return {
-    id: "stream-warning", level: warning === "streamRetrying" ? "wait" : "act", live: { role: "alert" },
+    id: "stream-warning", level: paused || warning === "streamRetrying" ? "wait" : "act", live: { role: "alert" },
     text: warning && t(warning),
     controls: warning === "streamFailed"
       ? button(t("dismiss"), { class: "small" }, () => moderation.dismissStreamFailure())
-      : button(t("streamStop"), { id: "stream-stop", class: "small" },
-        () => call.attempt(() => moderation.stopStream())),
+      : [
+        button(t("streamStop"), { id: "stream-stop", class: "small" },
+          () => call.attempt(() => moderation.stopStream())),
+        paused && call.state.room.self.role === "host" && button(t("streamContinue"),
+          { id: "stream-continue", class: "small" }, () => call.attempt(() => moderation.continueStream())),
+      ],
   };
 }

@@ -11,7 +11,7 @@ import { openWideDialog } from "../widedialog.js";
 import { Selection, roomColumns } from "./columns.js";
 import { minutesInput, returnSwitch } from "./fields.js";
 
-/** @import { Group, Groups } from "../../state/groups/groups.js" */
+/** @import { Group, Groups, Person } from "../../state/groups/groups.js" */
 
 /** In characters, as on the server. */
 const MESSAGE_LIMIT = 500;
@@ -59,8 +59,20 @@ function section(groups, { id, name, help }) {
     status && hint(status),
     h("ul", { class: "occupants", role: "list" },
       present.map((person) => h("li", { key: `${person.id} ${person.name}` },
-        h("bdi", {}, person.name), person.stays && hint(t(`stays_${person.stays}`))))));
+        h("bdi", {}, person.name), person.stays && hint(t(`stays_${person.stays}`)),
+        person.sidelined && letStay(groups, person)))));
 }
+
+/**
+ * @param {Groups} groups
+ * @param {Person} person
+ */
+const letStay = (groups, { id, name }) => [
+  hint(t("groupsReceivesNothing")),
+  actionButton(groups.feedback, t("groupsLetStay"), {
+    key: `stay ${id}`, class: "let-stay tonal small", "aria-label": t("actionOn", { action: t("groupsLetStay"), name }),
+  }, () => groups.move([id], "")),
+];
 
 /**
  * Each move takes effect immediately.

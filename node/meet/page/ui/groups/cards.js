@@ -30,14 +30,15 @@ function companionCard(groups) {
     const controls = button(t("enableSound"), { id: "groups-audio" }, () => groups.useAudio(true));
     return { ...card, text: t("groupsWithoutAudio"), controls };
   }
-  if (!invited) return card;
+  const sidelined = groups.state.overview.sidelined ? t("groupsSidelined") : "";
+  if (!invited) return { ...card, text: sidelined };
   const withAudio = cardAction(groups, GROUPS_PANEL, label, { id: "groups-accept", class: "primary" },
     () => groups.accept(invited.id, true));
   const silently = cardAction(groups, GROUPS_PANEL, t("groupsJoinSilently"), { id: "groups-accept-silently" },
     () => groups.accept(invited.id, false));
   return {
-    ...card, text: t("groupsInvited", { name: invited.name }), controls: [withAudio, silently],
-    answer: answerOf(label, withAudio),
+    ...card, text: `${t("groupsInvited", { name: invited.name })} ${sidelined}`.trim(),
+    controls: [withAudio, silently], answer: answerOf(label, withAudio),
   };
 }
 
@@ -47,7 +48,7 @@ function companionCard(groups) {
  */
 function placeCard(groups) {
   const { call, open, own, home, moderates } = groups, { seconds } = groups.countdown.state;
-  const { may_choose: mayChoose, may_return: mayReturn } = groups.state.overview;
+  const { may_choose: mayChoose, may_return: mayReturn, sidelined } = groups.state.overview;
   const outside = moderates || home ? "groupsInMainRoom" : mayChoose ? "groupsChooseOne" : "groupsUnassigned";
   const helpLabel = t(groups.helpAsked ? "groupsCancelHelp" : "groupsAskHelp");
   /**
@@ -57,7 +58,7 @@ function placeCard(groups) {
   const look = (id, icon, brief) => ({ id, icon, class: brief ? "brief" : "" });
   return {
     id: "groups-place", level: "info", live: { role: "status" },
-    text: own ? t("groupsYouAreIn", { name: own.name }) : open && !groups.invited ? t(outside) : "",
+    text: own ? t("groupsYouAreIn", { name: own.name }) : open && !groups.invited && !sidelined ? t(outside) : "",
     controls: open && [
       seconds !== undefined && h("span", { id: "groups-timer", role: "timer" }, formatDuration(seconds)),
       !moderates && (own || !mayChoose) && cardAction(groups, GROUPS_PANEL, helpLabel,
