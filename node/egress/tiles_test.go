@@ -33,7 +33,8 @@ func TestVideoOnlyCompositeReadsAudioLevels(t *testing.T) {
 	if !r.want(ann, microphone) {
 		t.Error("the microphone is not read")
 	}
-	scene, _ := r.update([]media.Recordable{{Owner: ann, Info: microphone}}, []*livekit.ParticipantInfo{ann})
+	r.update([]media.Recordable{{Owner: ann, Info: microphone}}, []*livekit.ParticipantInfo{ann})
+	scene := r.scene()
 	if len(scene.Sources) != 1 || !scene.Sources[0].LevelOnly || r.firstTrack() != nil {
 		t.Errorf("sources %+v, first track %v", scene.Sources, r.firstTrack())
 	}
