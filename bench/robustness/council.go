@@ -170,8 +170,13 @@ func (r *run) finishVote() {
 // observeCouncil adds to the entries of a history.Service event.
 func (r *run) observeCouncil(node string, entries map[string]string) {
 	for name, u := range r.users {
-		if room := r.knock(node, name).Room; strings.HasPrefix(room, r.room) {
-			entries["room/"+u.identity] = room
+		answer := r.knock(node, name)
+		if !strings.HasPrefix(answer.Room, r.room) {
+			continue
+		}
+		entries["room/"+u.identity] = answer.Room
+		if groups := r.requestWithPass(node, name, answer.Pass, "GET groups", nil); groups.Code == "" && name != schedule.Host {
+			entries["invited/"+u.identity] = groups.Invited
 		}
 	}
 	result := r.request(node, schedule.Host, "GET "+motion, nil)

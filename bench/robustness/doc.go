@@ -19,7 +19,8 @@
 //   - To 40000, clients request no region, so faults coincide with region learning.
 //   - To 45000, guests enter through the meeting service, on one node or three. The host admits, mutes, removes, locks,
 //     records, transcribes, chats, shares files, holds a webinar and keeps an attendance list. Recordings are not
-//     composed, and transcripts contain no speech. Guests rename themselves and become companions.
+//     composed, and transcripts contain no speech. Guests rename themselves and become companions. Every third
+//     meeting is locked while its participants return from a fault.
 //   - To 50000, the same guests are sent to groups, and vote from two tabs with retries.
 //   - To 60000, one partial failure hits a meeting on two nodes of three or six, for 32 s. The pages and maille
 //     status are sampled meanwhile.

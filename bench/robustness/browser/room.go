@@ -119,6 +119,7 @@ func Summarize(info *livekit.ParticipantInfo) history.Participant {
 	p := history.Participant{Identity: info.GetIdentity(), Sid: info.GetSid(), Muted: make(map[string]bool), State: map[string]string{
 		"role": info.GetAttributes()["role"], "metadata": info.GetMetadata(), "permission": fmt.Sprint(info.GetPermission().GetCanUpdateMetadata()),
 		history.OwnName: info.GetName(), history.Companion: info.GetAttributes()[livekit.CompanionAttribute],
+		history.Sidelined:   fmt.Sprint(livekit.Sidelined(info)),
 		history.PrivateChat: fmt.Sprint(info.GetAttributes()[livekit.PrivateChatOffAttribute] == ""),
 	}}
 	for _, t := range info.GetTracks() {

@@ -29,6 +29,7 @@ const (
 	Diagnosis    Invariant = "diagnosis"    // the status names the fault, and blames nothing healthy
 	Sessions     Invariant = "history"      // ended sessions are in the session history
 	Admission    Invariant = "admission"    // exactly those enter whom the host has admitted and not removed
+	Lock         Invariant = "lock"         // those who were present at a lock can return, and those who had left cannot
 	Controls     Invariant = "controls"     // what a host starts lasts until it is stopped, or the host is told
 	Notice       Invariant = "notice"       // participants and visitors know of a recording
 	Files        Invariant = "files"        // every stored file is listed, and every listed file is stored
@@ -36,7 +37,7 @@ const (
 	Audience     Invariant = "audience"     // the audience of a webinar publishes nothing
 	ChatHistory  Invariant = "chat history" // every node returns the messages that were accepted
 	Groups       Invariant = "groups"       // everyone is in the room to which the host has sent them
-	Companions   Invariant = "companions"   // a companion stays one, and enters no group without accepting
+	Companions   Invariant = "companions"   // a companion stays one, and has no room's media until they accept
 	Names        Invariant = "names"        // a new name lasts, and the attendance list has the names that were used
 	Ballots      Invariant = "ballots"      // an acknowledged ballot counts once, unless its vote is cancelled
 	Line         Invariant = "line"         // a call to a SIP line reaches the one node that reports it as registered

@@ -15,7 +15,7 @@ const (
 const Accepted = "accepted"
 
 // Keys of Participant.State, besides PrivateChat.
-const OwnName, Companion = "name", "companion"
+const OwnName, Companion, Sidelined = "name", "companion", "sidelined"
 
 func (c *checker) checkPrivateChat(s Event) {
 	allowed, known := s.Entries[PrivateChat]
@@ -34,6 +34,28 @@ func (c *checker) mayBeInvited(call Event) bool {
 	}
 	return c.has(Call, func(o Event) bool { return o.Name == SitAtTable && o.Identity == call.Identity }) &&
 		c.has(Call, later)
+}
+
+// sidelined reports whether a View is of a companion who has stayed behind, and must receive nothing.
+func (e Event) sidelined() bool { return e.self().State[Sidelined] == "true" }
+
+// checkSidelined compares the pages with the invitations that a node knows of.
+func (c *checker) checkSidelined(s Event) {
+	for _, v := range c.events[View] {
+		invited, known := s.Entries["invited/"+v.Identity]
+		if known && v.Error == "" && c.applies(Companions, "") && v.sidelined() != (invited != "") {
+			c.violated(Companions, "%s is sidelined: %t, but %s invites it to %q", v.Page, v.sidelined(), s.Node, invited)
+		}
+	}
+}
+
+// mayMiss reports whether a View may have been sidelined when a message was sent, or when a fault let it through.
+func (c *checker) mayMiss(v, m Event) bool {
+	satDown := c.has(Call, func(o Event) bool { return o.Name == SitAtTable && o.Identity == v.Identity })
+	return satDown && GroupNumber(v.Room) == "" && c.has(Call, func(o Event) bool {
+		return o.Name == SendToGroup && o.Identity == v.Identity &&
+			(v.sidelined() || m.At <= o.At+transitTime || c.disrupted(o.Since, m.At))
+	})
 }
 
 // checkCompanion requires the question only from a node that the choice must have reached.

@@ -93,7 +93,7 @@ func (c *checker) checkMedia() {
 func (c *checker) checkPlayback(v Event, kind string, playing []string, sends func(Participant) bool) {
 	var want []string
 	for _, o := range c.present(v.Room) {
-		if o.Page != v.Page && sends(o.self()) {
+		if o.Page != v.Page && sends(o.self()) && !v.sidelined() {
 			want = append(want, o.Identity)
 		}
 	}

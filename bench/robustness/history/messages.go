@@ -54,6 +54,7 @@ func (c *checker) checkMessages() {
 			case !due:
 			case received[pair{v.Sid, m.ID}]:
 				c.checked(Delivery)
+			case c.mayMiss(v, m):
 			case c.applies(Delivery, c.lossExemption(m, joined)): // the totals count only lost messages as exempt
 				lost = append(lost, m.ID)
 			}

@@ -46,9 +46,11 @@ func (c *checker) checkService() {
 				c.violated(Notice, "%s shows a recording: %v; %s reports one: %s", v.Page, v.Recorded, s.Node, s.Entries[Recording])
 			}
 		}
+		c.checkLock(s)
 		c.checkFiles(s)
 		c.checkCouncil(s)
 		c.checkPrivateChat(s)
+		c.checkSidelined(s)
 		c.checkListedNames(s)
 		if s.Entries[Webinar] == "true" {
 			c.checkAudience()
@@ -128,20 +130,6 @@ func (c *checker) forgotten(call Event) string {
 		}
 	}
 	return ""
-}
-
-// lockedOut reports whether the host locked the meeting before a page joined, or while a fault had ended its session.
-func (c *checker) lockedOut(closed Event) bool {
-	joined := c.first(Joined, ofPage(closed.Page))
-	acknowledged := c.first(Call, func(call Event) bool { return call.Key == Locked && call.Error == "" })
-	return c.has(Call, func(call Event) bool {
-		rejoining := c.disrupted(call.Since, call.At) && c.first(Ended, ofPage(closed.Page)).At < closed.At
-		// Only the token proves the presence of a failed node's participant, and it has the time of that node's clock.
-		misdated := call.Since <= joined.At+MaxSkew && c.disrupted(call.Since, call.At) &&
-			c.has(Fault, func(f Event) bool { return f.Name == Skewed && f.Node == joined.Node })
-		return call.Key == Locked && call.Since <= min(acknowledged.At, closed.At) &&
-			(call.Since <= joined.At+transitTime || (rejoining || misdated) && closed.Reason == Refused)
-	})
 }
 
 func (c *checker) checkFiles(s Event) {

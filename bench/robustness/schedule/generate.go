@@ -110,6 +110,7 @@ func Generate(seed uint64) Schedule {
 	}
 	if g.UsesService() {
 		g.hybrid(first-time.Second, at)
+		g.lockDuringFailover(first)
 	}
 	return g.sorted()
 }

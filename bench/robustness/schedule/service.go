@@ -1,6 +1,9 @@
 package schedule
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // FirstServiceSeed is the first seed in which users enter through the meeting service's waiting room, and Host acts in place
 // of the backend.
@@ -80,5 +83,26 @@ func (g *generator) hosting(from, until time.Duration) {
 		if g.add(Step{At: at, Op: toggle.on}); g.oneIn(2) {
 			g.add(Step{At: after(at), Op: toggle.off})
 		}
+	}
+}
+
+// lockDuringFailover lets the host of every third meeting lock it while the participants are returning from its first
+// incident. Before that incident, a guest sometimes leaves.
+func (g *generator) lockDuringFailover(incident time.Duration) {
+	if !g.oneIn(3) {
+		return
+	}
+	at := incident
+	for _, s := range g.Steps {
+		if g.Nodes == 1 && s.At == incident && slices.Contains(serverFaults, s.Op) {
+			at += s.For // a single server must be back
+		}
+	}
+	for range 2 { // the first call can fail
+		at += g.between(100, 1500)
+		g.add(Step{At: at, Op: Lock})
+	}
+	if g.oneIn(3) {
+		g.add(Step{At: incident - g.between(500, 1500), Op: Leave, Target: pick(g, g.users[1:]...)})
 	}
 }
