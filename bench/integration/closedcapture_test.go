@@ -36,6 +36,52 @@ const backgroundLuma, textLuma = 30, 190
 type stageNote struct {
 	from, until time.Time
 	names       []string // sorted
+	paused      bool     // by a closed session
+}
+
+// shown returns the names in the frames of an egress that has a live output.
+func (s stageNote) shown() []string {
+	if s.paused {
+		return nil
+	}
+	return s.names
+}
+
+// resumeTimeout is longer than a stream takes to continue after a pause.
+const resumeTimeout = 8 * time.Second
+
+func (j *jury) paused() bool {
+	return slices.ContainsFunc(j.closings, func(cause string) bool { return !slices.Contains(j.consented, cause) })
+}
+
+// followClosedSession updates the model of the stream after a step. The owner continues a third of the pauses.
+func (j *jury) followClosedSession() {
+	wasPaused := j.paused()
+	j.closings = nil
+	causes := map[string]bool{"lock": j.locked, callerName: j.caller.out == "held"}
+	for _, a := range j.people {
+		causes[a.name] = a.out == "held"
+	}
+	for cause, applies := range causes {
+		if applies {
+			j.closings = append(j.closings, cause)
+		}
+	}
+	j.consented = slices.DeleteFunc(j.consented, func(cause string) bool { return !causes[cause] })
+	switch {
+	case !j.captured:
+	case j.paused() && wasPaused && j.choices.IntN(3) == 0:
+		j.continueStream()
+	case !j.paused() && wasPaused:
+		time.Sleep(resumeTimeout)
+	}
+}
+
+func (j *jury) continueStream() {
+	j.t.Log("the stream continues")
+	j.chair.act("stream/continue", nil)
+	j.consented = slices.Clone(j.closings)
+	time.Sleep(resumeTimeout)
 }
 
 func (j *jury) noteStage(from time.Time) {
@@ -49,7 +95,7 @@ func (j *jury) noteStage(from time.Time) {
 		names = append(names, callerName)
 	}
 	slices.Sort(names)
-	j.stages = append(j.stages, stageNote{from, time.Now(), names})
+	j.stages = append(j.stages, stageNote{from, time.Now(), names, j.paused()})
 }
 
 func (j *jury) room() string { return j.chair.Join().Room.Name }
@@ -58,6 +104,9 @@ func (j *jury) room() string { return j.chair.Join().Room.Name }
 func (j *jury) startCapture() {
 	if !j.captured {
 		return
+	}
+	if j.paused() { // otherwise the files could stay empty
+		j.continueStream()
 	}
 	j.noteStage(time.Now())
 	started := new(livekit.EgressInfo)
@@ -111,12 +160,12 @@ func (j *jury) checkFrame(file string, at time.Time, names []string) {
 		if !s.from.After(at) {
 			allowed = nil
 		}
-		allowed = append(allowed, s.names...)
+		allowed = append(allowed, s.shown()...)
 		if s.until.Sub(at) < 3*time.Second/2 { // the compositor dates a change back by up to 500 ms
 			continue
 		}
-		if !s.from.After(at) && !slices.Equal(names, s.names) {
-			j.t.Errorf("%s shows %q at %s, want %q", file, names, at.Format(time.TimeOnly), s.names)
+		if !s.from.After(at) && !slices.Equal(names, s.shown()) {
+			j.t.Errorf("%s shows %q at %s, want %q", file, names, at.Format(time.TimeOnly), s.shown())
 		}
 		break
 	}

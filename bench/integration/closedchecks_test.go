@@ -85,7 +85,7 @@ type presentation struct {
 // mutations take no body that could make them fail, so only credentials that must be refused try them.
 var mutations = []string{
 	"POST ~/end", "POST ~/revoke", "POST ~/test", "POST ~/recording/start", "POST /m/api/meetings",
-	"POST ~/groups/plan", "POST ~/groups/close",
+	"POST ~/groups/plan", "POST ~/groups/close", "POST ~/stream/continue",
 }
 
 func (j *jury) presentCredentials() {

@@ -9,15 +9,16 @@ import (
 	"maille/node/meet/credentials"
 	"maille/node/meet/rights"
 	"maille/proto/livekit"
+	"maille/relay/track"
 )
 
 // This file has the groups and the votes with which TestClosedMeeting ends.
 
 // The questions of the votes. Unlike the other markers they are stored, but only the first may be in the minutes.
-const motion, groupMotion = "Motion of the jury", "Motion of one group"
+const motion, groupMotion, closedMotion = "Motion of the jury", "Motion of one group", "Motion of the members"
 
 // holdWorkshop sends those who are inside to random rooms, in which everyone writes, while the owner speaks in the main
-// room. For the model, they leave and return.
+// room. For the model, they leave and return. Some claim to be companions, and stay behind.
 func (j *jury) holdWorkshop() {
 	if j.t.Failed() {
 		return
@@ -29,16 +30,25 @@ func (j *jury) holdWorkshop() {
 	}
 	var rooms [3][]*attendee // the main room is last
 	var members [2][]*visitor
+	var behind []*attendee
 	for _, a := range j.people {
-		if i := j.random.IntN(len(rooms)); a.inside != nil {
+		i := j.random.IntN(len(rooms))
+		if a.inside == nil {
+			continue
+		}
+		if i < len(members) {
+			members[i] = append(members[i], a.visitor)
+			a.staysBehind = !a.cohost && !a.organiser && j.choices.IntN(2) == 0
+		}
+		if a.staysBehind {
+			a.act("companion", object{"on": true})
+			behind = append(behind, a)
+		} else {
 			rooms[i] = append(rooms[i], a)
-			if i < len(members) {
-				members[i] = append(members[i], a.visitor)
-			}
 		}
 	}
 	away, admittedWith := slices.Concat(rooms[0], rooms[1]), make(map[*attendee]*credential)
-	j.t.Logf("groups of %d and %d", len(rooms[0]), len(rooms[1]))
+	j.t.Logf("groups of %d and %d, and %d companions", len(rooms[0]), len(rooms[1]), len(behind))
 	j.chair.act("groups/open", groupsOf(members[:]...))
 	for _, a := range away {
 		admittedWith[a] = a.inside
@@ -59,12 +69,22 @@ func (j *jury) holdWorkshop() {
 			}
 		}
 	}
+	packetsOf := func(a *attendee) uint64 { return a.Packets(j.microphone.microphone.Info.Sid) + a.Packets(j.camera) }
+	before := make(map[*attendee]uint64)
+	for _, a := range behind {
+		before[a] = packetsOf(a)
+	}
 	j.write(j.chair, true)
 	j.speak(0)
 	j.noteStage(from)
+	for _, a := range behind {
+		if a.inbox.add(a.request("GET", "chat", nil).body); packetsOf(a) > before[a] {
+			j.t.Errorf("%s follows the main room as a companion", a.name)
+		}
+	}
 	for _, a := range away {
 		a.inbox.add(a.request("GET", "chat", nil).body)
-		if a.Packets(j.microphone.microphone.Info.Sid)+a.Packets(j.camera) > 0 || a.sees(j.chair) != nil {
+		if packetsOf(a) > 0 || a.sees(j.chair) != nil {
 			j.t.Errorf("%s follows the main room from a group", a.name)
 		}
 	}
@@ -76,6 +96,10 @@ func (j *jury) holdWorkshop() {
 		j.follow(a)
 		a.enter(admittedWith[a], time.Now())
 		a.saidWhenLastIn = len(j.said)
+	}
+	for _, a := range behind {
+		a.staysBehind, a.saidWhenLastIn = false, len(j.said)
+		time.Sleep(track.ReplayAge) // until their video starts
 	}
 	j.observe()
 }
@@ -145,5 +169,46 @@ func (j *jury) holdVote() {
 	j.chair.act("polls/v/close", nil)
 	if result := read[pollReply](j.chair, "polls/v"); len(result.Receipts) != len(receipts) {
 		j.t.Errorf("%d ballots give %+v", len(receipts), result)
+	}
+}
+
+// holdRecess has the members vote, usually in a closed session, and closes the room. Everyone then returns as a co-host,
+// and must see that vote unless they were kept out of it.
+func (j *jury) holdRecess() {
+	if j.t.Failed() || j.limited || j.pin != "" {
+		return
+	}
+	if a := j.people[j.choices.IntN(len(j.people))]; a.inside != nil && !a.organiser {
+		j.t.Log(j.expel(a, "hold"))
+		j.dropUnwelcome()
+	}
+	j.chair.act("council/members", object{"list": "Chair <" + addressOf("Chair") + ">"})
+	j.chair.opensForMembers("m", "roll_call", closedMotion)
+	j.chair.act("polls/m/close", nil)
+	mayKnow := make(map[*attendee]bool)
+	for _, a := range j.people {
+		mayKnow[a] = a.organiser || a.out == "" && (a.inside != nil || a.cohost) ||
+			j.linkSuffices && !j.locked && !j.anyoneOut
+	}
+	j.closeRoom()
+	j.chair.act("lock", object{"on": false})
+	j.locked = false
+	for _, a := range j.people {
+		if a.out != "" {
+			j.allowBack(a)
+		}
+	}
+	for _, a := range j.people {
+		for a.inside == nil {
+			j.tryToEnter(a)
+		}
+		if !a.organiser {
+			j.chair.act("cohost", object{"identity": a.ownIdentity, "on": true})
+		}
+		for _, route := range []string{"polls/m", "polls?all"} {
+			if read := a.request("GET", route, nil).body; strings.Contains(string(read), closedMotion) != mayKnow[a] {
+				j.t.Errorf("after the recess, %s reads %s; want the vote: %t", a.name, read, mayKnow[a])
+			}
+		}
 	}
 }

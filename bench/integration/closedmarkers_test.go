@@ -96,7 +96,7 @@ func (j *jury) anonymousTo(a *attendee) (secrets []string) {
 func (j *jury) speak(delay time.Duration) {
 	marker := j.newMarker()
 	for _, a := range j.people {
-		if a.inside != nil {
+		if a.receives() {
 			a.heard = append(a.heard, marker)
 		}
 	}
@@ -114,7 +114,7 @@ func (j *jury) write(from *visitor, kept bool) {
 		j.said = append(j.said, marker)
 	}
 	for _, a := range j.people {
-		if a.inside != nil && a.visitor != from {
+		if a.receives() && a.visitor != from {
 			a.read = append(a.read, marker)
 		}
 		if kept {
@@ -154,6 +154,12 @@ func (j *jury) emptyRoom() string {
 		return ""
 	}
 	j.searchCapture()
+	j.closeRoom()
+	j.startOutputs()
+	return "the room closes"
+}
+
+func (j *jury) closeRoom() {
 	for _, a := range j.people {
 		if a.inside != nil {
 			j.noteToken(a)
@@ -163,8 +169,6 @@ func (j *jury) emptyRoom() string {
 	}
 	_ = j.chair.Drop()
 	j.awaitEmptyCluster()
-	j.said = nil
+	j.said, j.consented = nil, nil
 	j.seatChair()
-	j.startOutputs()
-	return "the room closes"
 }

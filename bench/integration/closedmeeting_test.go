@@ -29,8 +29,8 @@ const (
 
 // Random admissions, absences, messages, role changes, sign-outs, faults and empty rooms, in meetings and webinars.
 // After each, every credential issued so far gets on every route what the model says, and each person has received the
-// chat, subtitles, media and names that it says. Groups and a secret vote follow. Recordings, streams, documents and
-// disks are searched at the end.
+// chat, subtitles, media and names that it says. Groups with companions and a secret vote follow. Recordings, streams,
+// documents and disks are searched at the end, and a closed session is followed by a recess.
 //
 // A seed draws the access, a webinar, pages or SDK clients, a slow speech server, a region limit, a transcript, and a
 // recording with an HLS stream. Every fourth has a phone caller. Every sentence, message and name is a unique marker,
@@ -55,6 +55,7 @@ func playClosedMeeting(t *testing.T, seed uint64) {
 		if what := j.act(); what != "" {
 			step++
 			t.Log(step, what)
+			j.followClosedSession()
 			j.observe()
 		}
 	}
@@ -62,6 +63,7 @@ func playClosedMeeting(t *testing.T, seed uint64) {
 	j.holdVote()
 	j.searchCapture()
 	j.searchDocuments()
+	j.holdRecess()
 	j.cutRegions()
 	j.searchDisks()
 }
@@ -71,7 +73,9 @@ func playClosedMeeting(t *testing.T, seed uint64) {
 type jury struct {
 	*Cluster
 	juryModel
-	random  *rand.Rand
+	random *rand.Rand
+	// choices decides about streams and companions, so that they do not change the steps of a seed.
+	choices *rand.Rand
 	speech  *speechServer
 	markers int
 
@@ -79,7 +83,9 @@ type jury struct {
 	limited, captured, transcribed bool
 	egress                         string
 	stages                         []stageNote
-	spoken                         []string // markers, over all rooms of the meeting
+	// closings are the causes of a closed session at the last step, and consented those that the stream continues in.
+	closings, consented []string
+	spoken              []string // markers, over all rooms of the meeting
 
 	chair      *visitor
 	microphone *talker
@@ -133,7 +139,7 @@ func startJury(t *testing.T, seed uint64) *jury {
 	c.Net.Resolution(5 * time.Millisecond) // fewer distinct instants cost less CPU time
 	c.startProvider("paris")
 	j := &jury{
-		Cluster: c, random: random, speech: c.startSpeechServer("main", "paris"),
+		Cluster: c, random: random, choices: rand.New(rand.NewPCG(seed, 1)), speech: c.startSpeechServer("main", "paris"),
 		shares: make(map[string]bool), limited: limited,
 		captured: random.IntN(4) == 0 && noFFmpeg == nil, transcribed: random.IntN(2) == 0,
 	}
@@ -349,7 +355,6 @@ func (j *jury) goAway(a *attendee) (what string) {
 }
 
 func (j *jury) decideAbout(a *attendee) string {
-	seat := a.ownIdentity[:max(0, strings.LastIndex(a.ownIdentity, "-"))]
 	switch n := j.random.IntN(4); {
 	case a.organiser:
 		j.chair.expect("", "DELETE organisers", object{"email": addressOf(a.name)})
@@ -361,20 +366,28 @@ func (j *jury) decideAbout(a *attendee) string {
 		return a.name + " is dismissed"
 	case n == 0 && a.user:
 		return j.promote(a)
-	case seat == "":
+	case a.ownIdentity == "":
 		return ""
 	case a.out != "":
-		j.chair.act(map[string]string{"held": "admit", "removed": "readmit"}[a.out], object{"ids": []string{seat}})
-		a.out, a.approved, a.passesLock, a.cohost = "", true, true, false
-		a.passesScreening = true
-		j.anyoneOut = slices.ContainsFunc(j.people, func(a *attendee) bool { return a.out != "" })
-		return a.name + " is allowed back"
+		return j.allowBack(a)
 	case n == 1 && a.inside != nil:
 		a.cohost = !a.cohost
 		j.chair.act("cohost", object{"identity": a.ownIdentity, "on": a.cohost})
 		return fmt.Sprint(a.name, " is a co-host: ", a.cohost)
 	}
-	route := []string{"hold", "remove"}[j.random.IntN(2)]
+	return j.expel(a, []string{"hold", "remove"}[j.random.IntN(2)])
+}
+
+func (j *jury) allowBack(a *attendee) string {
+	seat := a.ownIdentity[:strings.LastIndex(a.ownIdentity, "-")]
+	j.chair.act(map[string]string{"held": "admit", "removed": "readmit"}[a.out], object{"ids": []string{seat}})
+	a.out, a.approved, a.passesLock, a.cohost = "", true, true, false
+	a.passesScreening = true
+	j.anyoneOut = slices.ContainsFunc(j.people, func(a *attendee) bool { return a.out != "" })
+	return a.name + " is allowed back"
+}
+
+func (j *jury) expel(a *attendee, route string) string {
 	j.chair.act(route, object{"identity": a.ownIdentity})
 	for _, other := range j.people {
 		if !j.anyoneOut {

@@ -20,6 +20,7 @@ type juror struct {
 	user, organiser, cohost, approved  bool
 	out                                string // "removed", "held" or ""
 	passesLock, passesScreening, wrote bool
+	staysBehind                        bool // as a companion, while their group is open
 	signOuts                           int
 
 	inside         *credential // with which the person is connected, or nil
@@ -125,10 +126,12 @@ func (j *juror) exit(catchUpBy time.Time) { j.inside, j.catchUpBy = nil, catchUp
 func (j *juror) witness(line string, said int) {
 	if j.inside == nil {
 		j.missed = append(j.missed, line)
-	} else {
+	} else if j.receives() {
 		j.mayRead, j.saidWhenLastIn = append(j.mayRead, line), said
 	}
 }
+
+func (j *juror) receives() bool { return j.inside != nil && !j.staysBehind }
 
 // outlastRoom keeps the restrictions when the room closes, and forgets the rest.
 func (j *juror) outlastRoom() {

@@ -140,3 +140,69 @@ func TestInterpreterWaitsForACompanion(t *testing.T) {
 		signer.movesTo("2")
 	})
 }
+
+func TestCompanionWhoStaysBehindReceivesNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, host, link := startWebinar(t, 13304)
+		microphone := newTalker(host.reload().entersByPage("host").Client, livekit.Encryption_NONE)
+		audio, video := microphone.microphone.Info.Sid, host.PublishVideo(1, 2, 100).Info.Sid
+		var in inbox
+		eve := c.visit("lyon", "Eve", link).gets("guest")
+		connect := func(o client.Options) {
+			o.BuiltInPage = true
+			eve.connectsWith(in.watching(o), "").OpenData()
+		}
+		receives := func(when string, want bool) {
+			t.Helper()
+			grows := func(sid string) func() bool { // a new subscription counts from zero
+				track, before := eve.Track(sid), eve.Packets(sid)
+				return func() bool { return eve.Packets(sid) > before || eve.Track(sid) != track && eve.Packets(sid) > 0 }
+			}
+			hears, sees := grows(audio), grows(video)
+			host.chat(when, when)
+			host.SendData(false, []byte("lossy "+when))
+			microphone.say()
+			text, history := in.take(), string(eve.expect("", "GET chat", nil).body)
+			for what, got := range map[string]bool{
+				"audio": hears(), "video": sees(),
+				"chat": strings.Count(text, when) > 1, "data": strings.Contains(text, "lossy "+when),
+				"the history": strings.Contains(history, when), "a secret": want != strings.Contains(text+history, "secret"),
+			} {
+				if got != want {
+					t.Errorf("%s: the check of %s gives %t", when, what, got)
+				}
+			}
+		}
+		connect(client.Options{Token: eve.firstToken})
+		eve.act("companion", object{"on": true})
+		receives("before", true)
+
+		host.act("groups/open", groupsOf([]*visitor{eve}))
+		receives("secret one", false)
+		eve.reload().gets("guest")
+		connect(client.Options{Token: eve.firstToken})
+		receives("secret two", false)
+		host.chat("private", "please follow", eve.ownIdentity)
+		host.act("groups/message", object{"text": "five minutes"})
+		host.act("polls", object{"id": "p", "kind": "quick", "question": "Hire?", "choices": []string{"Yes", "No"}})
+		host.act("polls/p/open", object{"audience": "room"})
+		eve.expect("no_poll", "GET polls/p", nil)
+		wantText(t, in.take(), "please follow", "five minutes")
+		host.act("chat/history", object{"on": true})
+		receives("secret three", false)
+		host.act("chat/history", object{"on": false})
+
+		host.act("groups/assign", object{"identity": eve.ownIdentity, "group": ""})
+		receives("allowed", true)
+		wantText(t, string(eve.expect("", "GET chat", nil).body), "before")
+
+		host.act("groups/assign", object{"identity": eve.ownIdentity, "group": host.groupID(1)})
+		receives("secret four", false)
+		host.act("groups/close", nil)
+		c.Kill("lyon")
+		time.Sleep(3 * time.Second)
+		eve.switchesTo("brest") // which replays the messages that a client lacks
+		connect(client.Options{Token: eve.Token(), After: eve.Client.Client, SDK: livekit.ClientInfo_JS})
+		receives("afterwards", true)
+	})
+}

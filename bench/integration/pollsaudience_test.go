@@ -91,6 +91,55 @@ func TestLockHidesOnlyTheVotesOfTheClosedSession(t *testing.T) {
 	})
 }
 
+func TestRecessRevealsNoVoteOfAClosedSession(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, chair, link := startCouncil(t, 13303, "")
+		guest := func(name string) *visitor { return c.visit("paris", name, link).enters("guest") }
+		appoint := func(v *visitor) { chair.act("cohost", object{"identity": v.ownIdentity, "on": true}) }
+		vote := func(id string) {
+			chair.opensForMembers(id, "roll_call", "About "+id)
+			chair.act("polls/"+id+"/close", nil)
+		}
+		clerk, held, lockedOut := guest("Clerk"), guest("Held"), guest("Absent")
+		appoint(clerk)
+		appoint(held)
+		lockedOut.reload()
+		vote("public")
+		chair.act("hold", object{"identity": held.ownIdentity})
+		vote("hold")
+		chair.answer("admit", "")
+		held.enters("guest")
+		clerk.reload()
+		chair.act("lock", object{"on": true})
+		vote("lock")
+		chair.openVote("adhoc", "roll_call", "Hire?", object{"for": "Mandator", "holder": chair.voters()[1]})
+		chair.act("polls/adhoc/close", nil)
+		chair.act("lock", object{"on": false})
+		appoint(lockedOut.enters("guest"))
+		if seen := string(lockedOut.expect("", "GET voters", nil).body); strings.Contains(seen, "Mandator") {
+			t.Errorf("the proposed voters reveal the roll of a closed session: %s", seen)
+		}
+
+		for _, v := range []*visitor{chair, held, lockedOut} {
+			v.reload()
+		}
+		c.awaitEmptyCluster()
+		chair.enters("host")
+		for v, want := range map[*visitor]string{clerk: "public hold lock", held: "public lock", lockedOut: "public"} {
+			appoint(v.enters("guest"))
+			list := string(v.expect("", "GET polls?all", nil).body)
+			for _, id := range []string{"public", "hold", "lock"} {
+				maySee := strings.Contains(want, id)
+				shown, closed := v.request("GET", "polls/"+id, nil), v.request("POST", "polls/"+id+"/close", nil)
+				if strings.Contains(list, "About "+id) != maySee || (shown.Code == "") != maySee || closed.Code != shown.Code {
+					t.Errorf("%s gets %q and %q for the vote %s, and the list %s", v.name, shown.Code, closed.Code, id, list)
+				}
+			}
+			v.expect("forbidden", "GET poll-report", nil)
+		}
+	})
+}
+
 func TestIncompleteSecretVoteIsCancelledWithItsMeeting(t *testing.T) {
 	auditDir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
