@@ -27,6 +27,8 @@ func TestSentences(t *testing.T) {
 			"Très bien, à l'unanimité.", "Bon, c'est décidé, on y va.", "Elle est élue par douze voix.",
 			"Pas d'opposition, le vœu est adopté.", "Je déclare la motion adoptée.", "Le conseil autorise la vente.",
 			"La résolution est adoptée à quatre-vingts pour cent.", "Le budget est adopté.|-Je ne suis pas d'accord.",
+			"Le conseil, après en avoir délibéré, décide d'acheter.", "Dix voix contre deux.|Le conseil a adopté le plan.",
+			"Je déclare adoptée la motion.", "en:I declare the revised code adopted.",
 			"en:The motion is carried.", "en:OK, let's go with the gym.", "en:The ayes have it.",
 			"en:Hearing no objections, the minutes are approved as amended.",
 		},
@@ -66,6 +68,8 @@ func TestSentences(t *testing.T) {
 
 func TestFoundButNotStated(t *testing.T) {
 	for class, meetings := range map[string][]string{
+		"pronoun":    {"Trois élus en parlent au café, hop, c'est voté !"},
+		"vote":       {"en:Only two in favour of charging, so that proposal fails."},
 		"negation":   {"Aucun amendement n'est adopté.", "en:Neither motion is adopted."},
 		"complement": {"Le budget est adopté en mars.", "Le texte est rejeté par le Sénat.", "en:It is approved in June."},
 		"setting":    {"Au Sénat, le texte est adopté.", "en:Last year, the budget is approved."},

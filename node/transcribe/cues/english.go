@@ -7,7 +7,7 @@ import (
 
 const (
 	enTherefore = `therefore|duly|hereby|accordingly|thus`
-	enAdverbs   = `(?:(?:` + enTherefore + `|now|unanimously|narrowly|also) )*`
+	enAdverbs   = `(?:(?:` + enTherefore + `|now|unanimously|narrowly|clearly|also) )*`
 	enIs        = `(?:is|are|s|stands) ` + enAdverbs
 	enIsNot     = `(?:(?:is|are|s) ` + enAdverbs + `not|isn t|aren t) `
 	// enMotion is what a meeting votes on.
@@ -40,7 +40,14 @@ var english = &Language{
 			`(?:has|have) (?:been (?:`+enFailed+`|`+enDeclined+`)|failed|fallen)`)},
 		{kind: Adopted, traits: ambiguous | needsBallot, pattern: anyOf(
 			`(?:has|have) (?:been )?(?:`+enPassed+`|`+enAgreed+`)`, `goes through`)},
-		{kind: Rejected, traits: hasObject, pattern: anyOf(enBody + `(?:rejects|refuses|declines)`)},
+		{kind: Rejected, traits: hasObject | needsBallot, pattern: anyOf(
+			enBody + `has ` + enAdverbs + `(?:rejected|refused|voted (?:against|to reject))`)},
+		{kind: Adopted, traits: hasObject | needsBallot, pattern: anyOf(
+			enBody + `has ` + enAdverbs + `(?:` + enPassed + `|voted to (?:approve|adopt))`)},
+		{kind: Rejected, traits: hasObject, pattern: anyOf(enBody+`(?:rejects|refuses|declines)`,
+			`i `+enAdverbs+`declare the (?:\w+ ){1,6}(?:`+enFailed+`|lost)$`)},
+		{kind: Adopted, traits: hasObject, pattern: anyOf(
+			`i ` + enAdverbs + `declare the (?:\w+ ){1,6}(?:` + enPassed + `|carried)$`)},
 		{kind: Adopted, traits: hasObject, pattern: anyOf(
 			enBody+`(?:adopts|approves|authori[sz]es|accepts|grants|endorses|resolves|decides|agrees to)`,
 			`it `+enIs+`resolved (?:that|to)`)},
@@ -54,7 +61,7 @@ var english = &Language{
 		{kind: Rejected, traits: bare, pattern: anyOf(enFailed, `not carried`, `refused`)},
 		{kind: Adopted, traits: bare, pattern: anyOf(enPassed, `carried|decided|unanimous|so resolved`)},
 		{kind: Consent, traits: hasObject, pattern: anyOf(`we (?:re|are) (?:all )?`+enAdverbs+`(?:all )?agreed`,
-			`we (?:re|are) all in agreement`, `every(?:one|body) (?:agrees|(?:is|s) (?:agreed|in agreement))`,
+			`we (?:re|are) all in agreement|we all agree`, `every(?:one|body) (?:agrees|(?:is|s) (?:agreed|in agreement))`,
 			`(?:that|it) `+enIs+`(?:agreed|settled)`,
 			`(?:we have|there (?:is|s)|i (?:see|hear)) (?:a |clear |general )*(?:consensus|agreement)`)},
 		{kind: Consent, traits: ambiguous, pattern: anyOf(enIs + `agreed`)},
@@ -75,10 +82,11 @@ var english = &Language{
 			`account|contract|grant|permission|appeal|nomination|appointment|strategy|option|bid|measure|bill|`+
 			`ordinance|licen[cs]e|timetable|vote|aye|noe|nay)s?`),
 		therefore: anyOf(enTherefore, `so|then|in that case|ok|okay|right|good|great`),
-		ballot:    anyOf(`votes?|voted|ballot|in favou?r|against|opposed|abstentions?|unanimous(?:ly)?|show of hands`),
-		negation:  anyOf(`no|not|t|none|nothing|neither|nor|never|nobody`),
-		quoting:   anyOf(`reading (?:from|out)|i (?:ll |will )?read|quote|unquote|extract`),
-		refusal:   anyOf(`reject|refuse|decline|against|defer|postpone`),
+		ballot: anyOf(`votes?|voted|ballot|in favou?r|against|opposed|abstentions?|unanimous(?:ly)?|show of hands`,
+			`please show`),
+		negation: anyOf(`no|not|t|none|nothing|neither|nor|never|nobody`),
+		quoting:  anyOf(`reading (?:from|out)|i (?:ll |will )?read|quote|unquote|extract`),
+		refusal:  anyOf(`reject|refuse|decline|against|defer|postpone`),
 		distance: anyOf(
 			`if|when|whenever|once|until|unless|whether|provided|providing|assuming|subject to|pending|in principle`,
 			`would|could|might|maybe|perhaps|probably|almost|nearly|practically|as good as`,
@@ -88,6 +96,7 @@ var english = &Language{
 		subordinate: anyOf(`\w+ that|because|since|why|how`),
 		setting:     regexp.MustCompile(`^(?:in|at|under|over|back|during|last|elsewhere) `),
 		complement:  regexp.MustCompile(`^(?:in (?:its|their)|with|effective)\b`),
+		aside:       regexp.MustCompile(`(?i), (?:having (?:deliberated|voted)|unanimously), `),
 		conjunction: regexp.MustCompile(`(?i) (?:and|but|while|whereas|so) `),
 		retraction: regexp.MustCompile(`^(?:(?:ah|oh|er|um|but|or) )*(?:no$|no it|not (?:at all|yet|so fast)|sorry|wait|` +
 			`hang on|hold on|actually|rather|correction|i (?:mean|misread|misspoke)|(?:only|just) (?:joking|kidding))`),

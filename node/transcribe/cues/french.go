@@ -48,7 +48,13 @@ var french = &Language{
 			`(?:a|ont) `+frAdverbs+`ete (?:`+frFailed+`|`+frDeclined+`)`)},
 		{kind: Adopted, traits: ambiguous | needsBallot, pattern: anyOf(`l emportent`, `l emporte`,
 			`(?:a|ont) `+frAdverbs+`ete `+frPassed)},
-		{kind: Rejected, traits: hasObject, pattern: anyOf(frBody + `(?:rejette|refuse|repousse|se prononce contre)`)},
+		{kind: Adopted, traits: ambiguous | needsBallot, pattern: anyOf(`passe(?:nt)?$`)},
+		{kind: Rejected, traits: hasObject | needsBallot, pattern: anyOf(frBody + `a ` + frAdverbs + `(?:rejete|refuse)`)},
+		{kind: Adopted, traits: hasObject | needsBallot, pattern: anyOf(frBody + `a ` + frAdverbs + `(?:adopte|approuve)`)},
+		{kind: Rejected, traits: hasObject, pattern: anyOf(frBody+`(?:rejette|refuse|repousse|se prononce contre)`,
+			`je `+frAdverbs+`declare `+frAdverbs+frFailed, frBody+`(?:emet|rend|donne) `+frAdverbs+`un avis defavorable`)},
+		{kind: Adopted, traits: hasObject, pattern: anyOf(`je `+frAdverbs+`declare `+frAdverbs+frPassed,
+			frBody+`(?:emet|rend|donne) `+frAdverbs+`un avis favorable`)},
 		{kind: Adopted, traits: hasObject, pattern: anyOf(
 			frBody+`(?:adopte|approuve|autorise|accepte|accorde|valide|decide|enterine|ratifie|se prononce pour)`,
 			`nous `+frAdverbs+`decidons`, `^va pour`)},
@@ -64,10 +70,11 @@ var french = &Language{
 		{kind: Consent, traits: hasObject, pattern: anyOf(`(?:on est|nous sommes|nous voila) `+frAll+`+d accord`,
 			`tout le monde est `+frAll+`*d accord`, `c `+frIs+`(?:entendu|convenu|d accord)`,
 			`(?:je constate|il y a|nous avons|on a) `+frAdverbs+`(?:(?:un )?consensus|(?:un |l )accord `+
-				`(?:general|unanime|de tous))`, `fait `+frAdverbs+`consensus`, `il `+frIs+`convenu (?:de|d|que|qu)`)},
+				`(?:general|unanime|de tous))`, `fait `+frAdverbs+`consensus`, `nous `+frAdverbs+`convenons `+frAdverbs+`(?:de|d|que|qu)`,
+			`il `+frIs+`convenu (?:de|d|que|qu)`)},
 		{kind: Consent, traits: hasObject | concludes, pattern: anyOf(`(?:on est|nous sommes) d accord (?:pour|sur)`)},
 		{kind: Consent, traits: bare, pattern: anyOf(`(?:pas d|aucune) (?:objection|opposition)s?`,
-			`personne ne s (?:y )?oppose`)},
+			`personne ne s (?:y )?oppose`, `on fait comme ca`)},
 	},
 	grammar: grammar{
 		procedure: setOf(`bon bien tres donc alors ok accord parfait voila allez eh et oui non merci je vous remercie ` +
@@ -76,7 +83,7 @@ var french = &Language{
 			`pas aucune personne ne n s y il en vois oppose opposition oppositions objection objections reste main ` +
 			`levee resultat scrutin est clos tout monde apres avoir delibere consequence consequent dans ces ` +
 			`conditions puisque ce soir euh tous c on peut dire ayant modification reserve etat amende amendee ` +
-			`modifie modifiee ainsi faveur seule egalement aussi`),
+			`general modifie modifiee ainsi faveur seule egalement aussi`),
 		declaration: regexp.MustCompile(`^(?:(?:donc|alors|bon|et) )*je (?:declare|constate|proclame) (?:donc )?(?:que? )?`),
 		pronoun:     regexp.MustCompile(`^(?:c|ca|cela|ils?|elles?|celle ci|celui ci)?$`),
 		indefinite:  regexp.MustCompile(`^(?:un|une|des|toute?|certaine?s|plusieurs|la plupart) `),
@@ -85,7 +92,7 @@ var french = &Language{
 			`scenario|option|charte|schema|cotisation|taux|bilan|recours|principe)s?`),
 		therefore: anyOf(frTherefore, `dans ce cas|bon|tres bien|parfait|ok|allez`),
 		ballot: anyOf(`voix|votes?|votons|votants|scrutin|abstentions?|unanimite|majorite|main levee`,
-			`qui est (?:pour|contre)`, `pour (?:\w+ ){1,3}contre`, `^(?:pour|contre)$`),
+			`qui est (?:pour|contre)`, `(?:baiss|lev)e[rz] l(?:a|es) mains?|mains? contre`, `pour (?:\w+ ){1,3}contre`, `^(?:pour|contre)$`),
 		negation: anyOf(`ne|n [a-z]+|ni|pas|aucune?|rien|jamais|nul|nulle|personne`),
 		quoting:  anyOf(`je (?:vous )?(?:lis|relis|cite)|citation|extrait`),
 		refusal:  anyOf(`rejeter|refuser|repousser|ecarter|renoncer|reporter|ajourner|surseoir`),
@@ -100,6 +107,7 @@ var french = &Language{
 		setting:     regexp.MustCompile(`^(?:a|au|aux|en|dans|chez|lors|la bas|ailleurs|l an|l annee|la (?:semaine|derniere)) `),
 		complement: regexp.MustCompile(`^(?:(?:dans|en) (?:sa|son|ses|leur|cette)|tel(?:le)?s? que?|avec|` +
 			`a compter|a partir|president|presidente|secretaire|tresorier|tresoriere|maire)\b`),
+		aside:       regexp.MustCompile(`(?i), (?:après (?:en )?avoir délibéré|à l['’]unanimité|à la majorité), `),
 		conjunction: regexp.MustCompile(`(?i) (?:et|mais|puis|tandis que|alors que) `),
 		retraction: regexp.MustCompile(`^(?:(?:ah|oh|euh|mais|ou) )*(?:non$|si$|pas (?:du tout|encore|si vite)|pardon|` +
 			`attendez|attends|excusez|enfin$|plutot|en fait|je (?:me suis tromp|me trompe|rectifie|corrige|plaisante))`),

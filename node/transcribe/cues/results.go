@@ -22,7 +22,7 @@ const (
 	hasObject traits = 1 << iota
 	// bare has no verb, as in "Adopté.". Its clause contains nothing else.
 	bare
-	// ambiguous has other common meanings. It is ignored unless its clause has the shape of an announcement.
+	// ambiguous has other common meanings. It is ignored unless it has the shape of an announcement, or follows a vote.
 	ambiguous
 	// concludes is everyday speech, and is ignored unless a word such as "therefore" accompanies it.
 	concludes
@@ -49,8 +49,8 @@ type grammar struct {
 	refusal *regexp.Regexp
 	// setting starts a place or a time before a result, and complement a detail after one, such as "as amended".
 	setting, complement *regexp.Regexp
-	// conjunction alone applies to the text as it was written.
-	conjunction *regexp.Regexp
+	// These alone apply to the text as it was written. aside is a formula between a subject and its verb.
+	conjunction, aside *regexp.Regexp
 	// These are replies. retraction applies to a clause, and nobody answers a question for objections.
 	retraction, assent, nobody, dissent *regexp.Regexp
 }
@@ -109,7 +109,7 @@ func (l *Language) parse(written string) clause {
 
 // clausesOf cuts a sentence at its punctuation, and at a conjunction that follows a result.
 func (l *Language) clausesOf(sentence string) (clauses []clause) {
-	for _, part := range clauseEnd.Split(sentence, -1) {
+	for _, part := range clauseEnd.Split(l.aside.ReplaceAllString(sentence, " "), -1) {
 		from := 0
 		for _, at := range l.conjunction.FindAllStringIndex(part, -1) {
 			if c := l.parse(part[from:at[0]]); c.form != nil {
@@ -153,10 +153,15 @@ func (l *Language) resultsOf(sentence string, afterBallot bool) (results []resul
 			stated = stated && !slices.ContainsFunc(clauses[i+1:], func(c clause) bool { return !l.isProcedure(c.words) })
 		}
 		shaped := l.isAnnouncement(clauses[:i+1], afterBallot) && (afterBallot || !c.form.is(needsBallot))
-		if !shaped && c.form.is(ambiguous) {
+		if !shaped && c.form.is(ambiguous) && !afterBallot {
 			continue
 		}
 		stated = stated && shaped && l.introduce(clauses[:i], c) && !slices.ContainsFunc(clauses[i+1:], l.qualifies)
+		if !c.form.is(hasObject) && c.before != "" && l.isPronoun(c.before) { // it can stand for any remark before it
+			stated = stated && !slices.ContainsFunc(clauses[:i], func(c clause) bool {
+				return c.form == nil && !l.isProcedure(c.words) && !l.matter.MatchString(c.words) && !l.ballot.MatchString(c.words)
+			})
+		}
 		r := result{Kind: c.form.kind, Clause: c.written, Reverses: c.form.is(reverses)}
 		r.hasSubject = !c.form.is(bare) && (c.form.is(hasObject) || l.matter.MatchString(c.words) || !l.isPronoun(c.before))
 		if r.Reverses {
