@@ -61,7 +61,9 @@
 //     meet.TestStalledUploadsLeaveMemoryForOthers.
 //   - Forged or huge tokens. Defence: auth.Verifier, auth.MaxTokenLen. Tests: attack.TestTokens, attack.TestHugeTokens.
 //   - Rejoining after removal. Defence: keys.Revocations are replicated and survive restarts. Tests:
-//     attack.TestRemovedStaysOut, keys.TestRevocationIsStoredOnce.
+//     attack.TestRemovedStaysOut, attack.TestEarlierLongerToken, keys.TestRevocationIsStoredOnce.
+//   - Filling a table that all rooms share. Defence: store.RoomTable. Tests: attack.TestChangeFlood,
+//     attack.TestRemovalBeyondTheQuota.
 //   - Resuming another participant's session. Defence: The token determines the identity. Tests:
 //     attack.TestForgedResume.
 //   - Hostile names and oversized fields. Defence: signal.MaxName, signal.MaxMetadata, media.maxPermissions. Tests:
