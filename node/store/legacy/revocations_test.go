@@ -10,6 +10,7 @@ import (
 
 	"maille/node/auth/keys"
 	"maille/node/cluster"
+	"maille/node/config"
 	"maille/node/limits/rejection"
 	linkpb "maille/proto/link"
 )
@@ -21,7 +22,10 @@ func TestRevocationsCrossReleases(t *testing.T) {
 			return &linkpb.Revocation{Room: "room", Identity: identity, IssuedUntilMs: now.UnixMilli(), ExpiresUntilMs: now.Add(time.Hour).UnixMilli()}
 		}
 		a := f.open("a")
-		list := keys.NewRevocations(a.store, new(rejection.Counts), slog.New(slog.DiscardHandler))
+		list := keys.NewRevocations(keys.RevocationsConfig{
+			Store: a.store, Scopes: new(config.Config), Node: "a", Now: time.Now, ShortLived: func(_, _ string) bool { return true },
+			Refused: new(rejection.Counts), Log: slog.New(slog.DiscardHandler),
+		})
 		a.bridge.ShareRevocations(list)
 		a.bridge.Start()
 		a.Start()
