@@ -445,7 +445,10 @@ func TestAttachmentsAreSafeFromAnotherParticipant(t *testing.T) {
 
 func TestRequestsForMissingBytesDelayNoOtherMeeting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := StartWith(t, 11912, time.Millisecond, allowAttachments, "paris")
+		c := StartWith(t, 11912, time.Millisecond, func(cfg *config.Config) {
+			allowAttachments(cfg)
+			cfg.BandwidthMbit = 100 // 0.4 s for a chunk
+		}, "paris")
 		host := c.visit("paris", "Host", c.createMeeting("paris", "link").HostLink).enters("host")
 		eve := c.visit("paris", "Eve", c.createMeeting("paris", "link").HostLink).enters("host")
 		small, own := host.attach(1000), eve.attach(1)
@@ -455,7 +458,7 @@ func TestRequestsForMissingBytesDelayNoOtherMeeting(t *testing.T) {
 			eve.transfer("GET", "attachments/"+strings.Repeat("A", 26)+"?offset=0&length=1048576", nil)
 		}
 		host.downloads("", small)
-		if took := time.Since(started); took > 2*time.Second {
+		if took := time.Since(started); took > 10*time.Second {
 			t.Errorf("the node's download rate was charged for %v", took)
 		}
 	})

@@ -198,6 +198,10 @@ func TestCompanionWhoStaysBehindReceivesNothing(t *testing.T) {
 
 		host.act("groups/assign", object{"identity": eve.ownIdentity, "group": host.groupID(1)})
 		receives("secret four", false)
+		host.act("groups/return", object{"on": true})
+		receives("free to move", true)
+		host.act("groups/return", object{"on": false})
+		receives("secret five", false)
 		host.act("groups/close", nil)
 		c.Kill("lyon")
 		time.Sleep(3 * time.Second)

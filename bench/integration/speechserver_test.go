@@ -80,8 +80,11 @@ func (s *speechServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		fmt.Fprintf(w, `{"text":%q}`, text)
 	default:
-		s.chats = append(s.chats, string(chat))
-		fmt.Fprintf(w, `{"choices":[{"message":{"content":%q}}]}`, `{"summary":"The budget was discussed"}`)
+		if !strings.Contains(string(chat), `"enum"`) { // a closed question
+			s.chats = append(s.chats, string(chat))
+		}
+		fmt.Fprintf(w, `{"choices":[{"message":{"content":%q}}]}`,
+			`{"summary":"The budget was discussed","text":"The budget","answer":"topic"}`)
 	}
 }
 

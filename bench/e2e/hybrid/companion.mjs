@@ -50,6 +50,15 @@ const hears = (page) => until("the page hears the tone", 4, async () => {
   return level > AUDIBLE || level;
 });
 
+/** Waits until the page decodes another participant's video, or does not. */
+const sees = (page, expected) => until(`the page ${expected ? "plays" : "plays no"} video`, 10, async () => {
+  const frames = () => page.$$eval("#grid li:not(.own) video", (videos) =>
+    videos.reduce((sum, video) => sum + video.getVideoPlaybackQuality().totalVideoFrames, 0));
+  const before = await frames();
+  await page.waitForTimeout(1000);
+  return (await frames() > before) === expected;
+});
+
 async function assertNeverUsedAudio(page) {
   const seen = await page.evaluate(() => [window.audioSeen.microphones.length, window.audioSeen.playedIn.length]);
   assert(`${seen}` === "0,0", `the page has opened ${seen[0]} microphones, and played ${seen[1]} times`);
@@ -237,6 +246,18 @@ async function visitGroup(ctx) {
   assert(rooms.every((room) => room.includes("-group-")), `the page has played in ${rooms}`);
 }
 
+async function stayBehind(ctx) {
+  const { laptop, host: { view: { page } }, rig } = ctx;
+  const own = await laptop.evaluate(() => globalThis.maille.call.state.room.self.identity);
+  await sees(laptop, true);
+  await rig.post("groups/open", { groups: [{ name: "Sports", members: [own.split("-").slice(0, 2).join("-")] }] });
+  await shows(laptop, "#groups-companion", fr.groupsSidelined);
+  await sees(laptop, false);
+  await page.click("#groups .let-stay");
+  await sees(laptop, true);
+  await rig.post("groups/close", {});
+}
+
 async function failOver(ctx) {
   const { laptop, deployment } = ctx, regionOf = () => globalThis.maille.call.state.room.self.region;
   await laptop.evaluate(() => Object.assign(window.audioSeen, { microphones: [], playedIn: [] }));
@@ -370,6 +391,7 @@ export default {
     { name: "a companion has the hand, the chat, an interpreter, subtitles and a vote", run: takePart },
     { name: "a reload opens no microphone", run: reload },
     { name: "a group asks first, and the main room stays silent", run: visitGroup },
+    { name: "a companion who stays behind sees nothing until a host allows it", run: stayBehind },
     { name: "audio processing turns off during a call, in Chromium and Firefox", run: useSoundSystem },
     { name: "an encrypted meeting has companions", run: encrypt },
     { name: "a companion leaves the audio to another tab", run: openSecondTab },

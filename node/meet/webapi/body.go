@@ -102,7 +102,8 @@ func (rt *Router) readBody(c *Call) error {
 // sent everything, so the body of a known caller is discarded. A stranger's is not waited for.
 func (c *Call) skipBody(refusal error) {
 	switch {
-	case c.R.ContentLength == 0, c.body != nil && !c.isLarge():
+	case c.R.ContentLength >= 0 && c.R.ContentLength <= smallBodySize: // net/http discards it, and keeps the connection
+	case c.body != nil && !c.isLarge():
 	case c.Proved != rights.Nobody, errors.Is(refusal, credentials.ErrExpired):
 		intake.Identified(c.R)
 		_, _ = io.Copy(io.Discard, c.R.Body) // net/http closes the connection after an error
