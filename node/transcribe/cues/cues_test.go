@@ -66,8 +66,18 @@ func TestSentences(t *testing.T) {
 	}
 }
 
+func TestCorrectedResultIsNotStated(t *testing.T) {
+	l, sentences, speakers := read("en:The motion is lost.|-It was six, Chair.|The motion is carried.")
+	if got := l.Decisions(sentences, speakers); len(got) != 2 || got[0].Stated {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestFoundButNotStated(t *testing.T) {
 	for class, meetings := range map[string][]string{
+		"remark": {
+			"Voici un message de la région.|La motion est rejetée.", "Du côté de l'agglomération, la hausse est adoptée.",
+		},
 		"pronoun":    {"Trois élus en parlent au café, hop, c'est voté !"},
 		"vote":       {"en:Only two in favour of charging, so that proposal fails."},
 		"negation":   {"Aucun amendement n'est adopté.", "en:Neither motion is adopted."},

@@ -74,10 +74,10 @@ var english = &Language{
 			`abstention abstentions abstaining majority unanimous unanimously show hands hearing seeing there ` +
 			`being are is s that it objection objections dissent opposition case therefore accordingly as amended ` +
 			`presented circulated drafted submitted proposed moved read written correct true accurate record ` +
-			`casting my chair clear narrow consent everyone nem con ayes noes nays today tonight too also`),
+			`colleagues members down casting my chair clear narrow consent everyone nem con ayes noes nays today tonight too also`),
 		declaration: regexp.MustCompile(`^(?:(?:so|then|and) )*i (?:therefore )?(?:declare|confirm|can confirm) (?:that )?`),
 		pronoun:     regexp.MustCompile(`^(?:it|that|this|they|those|that one)?$`),
-		indefinite:  regexp.MustCompile(`^(?:an?|any|every|most|some|many|such) `),
+		indefinite:  regexp.MustCompile(`^(?:an?|their|any|every|most|some|many|such) `),
 		matter: anyOf(enMotion, `(?:minutes|budget|report|item|application|request|plan|policy|scheme|agenda|`+
 			`account|contract|grant|permission|appeal|nomination|appointment|strategy|option|bid|measure|bill|`+
 			`ordinance|licen[cs]e|timetable|vote|aye|noe|nay)s?`),
@@ -94,6 +94,7 @@ var english = &Language{
 			`yesterday|already|ago|tomorrow|according|apparently|says?|said|reads?|writes?|wrote|quote|example`,
 			`remind\w*|recall|imagine|suppose|pretend|think|hope|guess|assume|take it`),
 		subordinate: anyOf(`\w+ that|because|since|why|how`),
+		topic:       regexp.MustCompile(`^(?:on the|regarding|as for) `),
 		setting:     regexp.MustCompile(`^(?:in|at|under|over|back|during|last|elsewhere) `),
 		complement:  regexp.MustCompile(`^(?:in (?:its|their)|with|effective)\b`),
 		aside:       regexp.MustCompile(`(?i), (?:having (?:deliberated|voted)|unanimously), `),

@@ -83,10 +83,10 @@ var french = &Language{
 			`pas aucune personne ne n s y il en vois oppose opposition oppositions objection objections reste main ` +
 			`levee resultat scrutin est clos tout monde apres avoir delibere consequence consequent dans ces ` +
 			`conditions puisque ce soir euh tous c on peut dire ayant modification reserve etat amende amendee ` +
-			`general modifie modifiee ainsi faveur seule egalement aussi`),
+			`mes chers collegues mesdames messieurs autres general modifie modifiee ainsi faveur seule egalement aussi`),
 		declaration: regexp.MustCompile(`^(?:(?:donc|alors|bon|et) )*je (?:declare|constate|proclame) (?:donc )?(?:que? )?`),
 		pronoun:     regexp.MustCompile(`^(?:c|ca|cela|ils?|elles?|celle ci|celui ci)?$`),
-		indefinite:  regexp.MustCompile(`^(?:un|une|des|toute?|certaine?s|plusieurs|la plupart) `),
+		indefinite:  regexp.MustCompile(`^(?:un|une|des|leurs?|toute?|certaine?s|plusieurs|la plupart) `),
 		matter: anyOf(frMotion, `(?:projet|plan|texte|point|article|demande|convention|reglement|subvention|tarif|`+
 			`statut|candidature|modification|decision|ordre du jour|avenant|contrat|devis|calendrier|programme|`+
 			`scenario|option|charte|schema|cotisation|taux|bilan|recours|principe)s?`),
@@ -104,6 +104,7 @@ var french = &Language{
 			`selon|d apres|parait|dit|disent|disait|ecrit|ecrivez|notez|lis|lit|cite|rappelle|rappel|memoire|exemple`,
 			`imagin\w+|suppos\w+|admettons|mettons|disons|pour dire|crois|pense|espere`),
 		subordinate: anyOf(`que?|comme|parce`),
+		topic:       regexp.MustCompile(`^(?:sur|concernant|s agissant) `),
 		setting:     regexp.MustCompile(`^(?:a|au|aux|en|dans|chez|lors|la bas|ailleurs|l an|l annee|la (?:semaine|derniere)) `),
 		complement: regexp.MustCompile(`^(?:(?:dans|en) (?:sa|son|ses|leur|cette)|tel(?:le)?s? que?|avec|` +
 			`a compter|a partir|president|presidente|secretaire|tresorier|tresoriere|maire)\b`),

@@ -61,7 +61,8 @@ func (l *Language) Decisions(sentences, speakers []string) (moments []Moment) {
 		steps := l.stepsOf(sentences[i:], speakers[i:], call, afterBallot)
 		for j := range steps {
 			around := sentences[max(i-ReplySentences, 0):min(i+2, len(sentences))]
-			steps[j].Stated = steps[j].Stated && !l.quoting.MatchString(wordsOf(strings.Join(around, " ")))
+			steps[j].Stated = steps[j].Stated && !l.quoting.MatchString(wordsOf(strings.Join(around, " "))) &&
+				(steps[j].Kind == Consent || l.leadsToResult(sentences[:i], speakers[:i+1]))
 		}
 		isResult := func(r result) bool { return r.Kind >= Adopted }
 		newItem = newItem || !slices.ContainsFunc(steps, isResult) && l.heading.MatchString(" "+s)
@@ -91,6 +92,22 @@ func (l *Language) Decisions(sentences, speakers []string) (moments []Moment) {
 	return moments
 }
 
+// leadsToResult reports whether a result after some sentences starts its turn, or follows a step of a vote. Any other
+// remark could move it to another time or place, in more ways than patterns can list. speakers includes the result's.
+func (l *Language) leadsToResult(earlier, speakers []string) bool {
+	last := len(earlier) - 1
+	if last < 0 || speakers[last] != speakers[last+1] {
+		return true
+	}
+	words := wordsOf(earlier[last])
+	if l.distance.MatchString(words) {
+		return false
+	}
+	isStated := func(r result) bool { return r.Stated }
+	return l.isProcedure(words) || isQuestion(earlier[last]) || l.call(earlier[last]) != None || l.ballot.MatchString(words) ||
+		slices.ContainsFunc(l.resultsOf(earlier[last], true), isStated)
+}
+
 // stepsOf returns the results of the first sentence, or else its call for one. The other sentences follow it.
 func (l *Language) stepsOf(sentences, speakers []string, call Kind, afterBallot bool) []result {
 	steps := l.resultsOf(sentences[0], afterBallot)
@@ -102,7 +119,7 @@ func (l *Language) stepsOf(sentences, speakers []string, call Kind, afterBallot 
 		steps = []result{{Moment: Moment{Kind: call, Stated: stated, Clause: sentences[0]}}}
 	}
 	for i, step := range steps {
-		steps[i].Stated = step.Stated && !l.contradicted(step.Kind, sentences, speakers)
+		steps[i].Stated = step.Stated && !l.contradicted(step, sentences, speakers)
 	}
 	return steps
 }
@@ -121,7 +138,7 @@ func (l *Language) assents(question, answer string) bool {
 
 // contradicted reports whether the sentences after the first retract its result. A vote stands although somebody
 // disagrees, but consent does not.
-func (l *Language) contradicted(kind Kind, sentences, speakers []string) bool {
+func (l *Language) contradicted(step result, sentences, speakers []string) bool {
 	sameVote := true
 	for i := 1; i < min(len(sentences), 1+ReplySentences); i++ {
 		asked, _ := normalise(sentences[i-1])
@@ -131,13 +148,15 @@ func (l *Language) contradicted(kind Kind, sentences, speakers []string) bool {
 		if i == 1 && l.retracts(sentences[i]) {
 			return true
 		}
-		// A result without a subject is about the same matter, unless another vote was called.
+		// A result with the same subject, or none, is about the same matter, unless another vote was called.
 		sameVote = sameVote && l.call(sentences[i]) == None
-		opposes := func(r result) bool { return !r.hasSubject && (r.Kind == Rejected) != (kind == Rejected) }
+		opposes := func(r result) bool {
+			return (!r.hasSubject || r.subject == step.subject) && (r.Kind == Rejected) != (step.Kind == Rejected)
+		}
 		if sameVote && slices.ContainsFunc(l.resultsOf(sentences[i], true), opposes) {
 			return true
 		}
-		if kind == Consent && speakers[i] != speakers[0] && l.dissent.MatchString(wordsOf(sentences[i])) {
+		if step.Kind == Consent && speakers[i] != speakers[0] && l.dissent.MatchString(wordsOf(sentences[i])) {
 			return true
 		}
 	}

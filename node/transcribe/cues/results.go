@@ -49,6 +49,8 @@ type grammar struct {
 	refusal *regexp.Regexp
 	// setting starts a place or a time before a result, and complement a detail after one, such as "as amended".
 	setting, complement *regexp.Regexp
+	// topic starts a clause that says what a result is about.
+	topic *regexp.Regexp
 	// These alone apply to the text as it was written. aside is a formula between a subject and its verb.
 	conjunction, aside *regexp.Regexp
 	// These are replies. retraction applies to a clause, and nobody answers a question for objections.
@@ -133,6 +135,8 @@ func (l *Language) retracts(sentence string) bool {
 type result struct {
 	Moment
 	hasSubject bool
+	// subject is what precedes the verb, without procedural words.
+	subject string
 }
 
 // resultsOf returns the results that a sentence mentions. A condition or a report can cover several clauses, so either
@@ -157,12 +161,7 @@ func (l *Language) resultsOf(sentence string, afterBallot bool) (results []resul
 			continue
 		}
 		stated = stated && shaped && l.introduce(clauses[:i], c) && !slices.ContainsFunc(clauses[i+1:], l.qualifies)
-		if !c.form.is(hasObject) && c.before != "" && l.isPronoun(c.before) { // it can stand for any remark before it
-			stated = stated && !slices.ContainsFunc(clauses[:i], func(c clause) bool {
-				return c.form == nil && !l.isProcedure(c.words) && !l.matter.MatchString(c.words) && !l.ballot.MatchString(c.words)
-			})
-		}
-		r := result{Kind: c.form.kind, Clause: c.written, Reverses: c.form.is(reverses)}
+		r := result{Kind: c.form.kind, Clause: c.written, Reverses: c.form.is(reverses), subject: l.afterProcedure(c.before)}
 		r.hasSubject = !c.form.is(bare) && (c.form.is(hasObject) || l.matter.MatchString(c.words) || !l.isPronoun(c.before))
 		if r.Reverses {
 			r.Clause = sentence
@@ -207,14 +206,17 @@ func (l *Language) inverts(object string) bool {
 	return l.negation.MatchString(object) || l.refusal.MatchString(object)
 }
 
-// introduce reports whether the clauses before a result leave it standing, as a tally or a topic does.
+// introduce reports whether the clauses before a result leave it standing. Each must be a formula, a tally or a topic,
+// because any other could be a time, a place or a source. Consent is informal, and can follow any remark.
 func (l *Language) introduce(earlier []clause, result clause) bool {
 	return !slices.ContainsFunc(earlier, func(c clause) bool {
 		if c.form != nil || l.isProcedure(c.words) {
 			return false
 		}
 		isApposition := result.form.is(bare) // as in "the law, adopted unanimously, applies"
-		return isApposition || l.setting.MatchString(c.words+" ") && !l.ballot.MatchString(c.words) ||
+		isBallot := l.ballot.MatchString(c.words)
+		isKnown := isBallot || l.matter.MatchString(c.words) || l.topic.MatchString(c.words) || result.form.kind == Consent
+		return isApposition || !isKnown || l.setting.MatchString(c.words+" ") && !isBallot ||
 			l.distance.MatchString(c.words) || l.negation.MatchString(c.words) || l.retraction.MatchString(c.words)
 	})
 }
