@@ -161,7 +161,9 @@ func TestOutcomesOfRandomAnswers(t *testing.T) {
 	}
 	answers := []choice{
 		chooses(saysAdopted), chooses(saysAdopted), chooses(saysRejected), chooses(saysRejected), chooses(saysNeither),
-		chooses("peut-être"), says("Oui !"), cutOff, {}, unavailable,
+		chooses("peut-être"), says("Oui !"), cutOff,
+		{},
+		unavailable,
 	}
 	for seed := range uint64(32) {
 		synctest.Test(t, func(t *testing.T) {
