@@ -104,7 +104,8 @@ func (l *Language) leadsToResult(earlier, speakers []string) bool {
 		return false
 	}
 	isStated := func(r result) bool { return r.Stated }
-	return l.isProcedure(words) || isQuestion(earlier[last]) || l.call(earlier[last]) != None || l.ballot.MatchString(words) ||
+	return l.isProcedure(words) || isQuestion(earlier[last]) || l.heading.MatchString(" "+earlier[last]) ||
+		l.call(earlier[last]) != None || l.ballot.MatchString(words) ||
 		slices.ContainsFunc(l.resultsOf(earlier[last], true), isStated)
 }
 

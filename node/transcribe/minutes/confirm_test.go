@@ -105,7 +105,7 @@ func TestClosedQuestionOnlyDiffersByWhatWasSaid(t *testing.T) {
 }
 
 func TestReversalNeedsBothChecks(t *testing.T) {
-	const decided = "Ada: La fête au parc municipal. La proposition est adoptée.|Bob: Il sera fermé.|Ada: "
+	const decided = "Ada: La fête au parc municipal. Merci. La proposition est adoptée.|Bob: Il sera fermé.|Ada: "
 	const cancels = "On annule la décision sur le parc municipal."
 	for _, c := range []struct {
 		said, result, reversal string

@@ -91,7 +91,7 @@ func TestGuidedMinutesOfRandomMeetings(t *testing.T) {
 			speaker, said := fmt.Sprint("Voix", random.IntN(3)), fmt.Sprintf("Nous avons le sujet%d pour vous.", i)
 			switch n := random.IntN(20 + 120*int(seed)); n {
 			case 0, 1:
-				said += []string{" Le plan est adopté.", " Le plan n'est pas adopté."}[n]
+				said += " Qui est contre ?" + []string{" Le plan est adopté.", " Le plan n'est pas adopté."}[n]
 				decisions = append(decisions, fmt.Sprintf("%s : sujet%d", []string{"Adopté", "Rejeté"}[n], i))
 			case 2:
 				said += " Je m'en occupe."
@@ -139,7 +139,7 @@ func TestEachGuideHasItsCues(t *testing.T) {
 }
 
 func TestQuotedItemsAreChecked(t *testing.T) {
-	lines := script("Ada: Je propose quinze mille euros pour la toiture.|Ada: Le budget est adopté.|" +
+	lines := script("Ada: Je propose quinze mille euros pour la toiture.|Eve: Le budget est adopté.|" +
 		"Bob: J'écris au couvreur.|Bob: On pourrait fermer la piscine.")
 	c := connect(t, func(r chatRequest) choice {
 		if question, isClosed := closedQuestion(r); isClosed {
