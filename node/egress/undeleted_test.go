@@ -85,7 +85,6 @@ func TestFailedDiscardIsRetried(t *testing.T) {
 		refuses := m.refusing(func(r *http.Request) bool { return deleted.Load() && r.Method == http.MethodDelete })
 		id := m.record("lyon", "ann", "1", m.upload)
 		m.speak("ann", speech(6*time.Second))
-		m.full.Store(true)
 		deleted.Store(true)
 		m.stop("paris", id)
 		time.Sleep(10 * time.Minute)
