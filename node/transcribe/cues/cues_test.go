@@ -76,6 +76,8 @@ func TestCorrectedResultIsNotStated(t *testing.T) {
 func TestFoundButNotStated(t *testing.T) {
 	for class, meetings := range map[string][]string{
 		"remark": {
+			"Et hier, ça a donné quoi ?|-Ils ont voté.|-Rejeté.",
+			"Le projet que vous recevrez en juin est rédigé ainsi : le conseil approuve la cession.",
 			"Voici un message de la région.|La motion est rejetée.", "Du côté de l'agglomération, la hausse est adoptée.",
 		},
 		"pronoun":    {"Trois élus en parlent au café, hop, c'est voté !"},

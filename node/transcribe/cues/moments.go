@@ -96,6 +96,10 @@ func (l *Language) Decisions(sentences, speakers []string) (moments []Moment) {
 // remark could move it to another time or place, in more ways than patterns can list. speakers includes the result's.
 func (l *Language) leadsToResult(earlier, speakers []string) bool {
 	last := len(earlier) - 1
+	asksAboutElsewhere := func(s string) bool { return isQuestion(s) && l.distance.MatchString(wordsOf(s)) }
+	if slices.ContainsFunc(earlier[max(len(earlier)-ReplySentences, 0):], asksAboutElsewhere) {
+		return false
+	}
 	if last < 0 || speakers[last] != speakers[last+1] {
 		return true
 	}

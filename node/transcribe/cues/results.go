@@ -206,6 +206,9 @@ func (l *Language) inverts(object string) bool {
 	return l.negation.MatchString(object) || l.refusal.MatchString(object)
 }
 
+// topicLimit is the number of words beyond which a clause says something about a matter, instead of naming it.
+const topicLimit = 8
+
 // introduce reports whether the clauses before a result leave it standing. Each must be a formula, a tally or a topic,
 // because any other could be a time, a place or a source. Consent is informal, and can follow any remark.
 func (l *Language) introduce(earlier []clause, result clause) bool {
@@ -215,7 +218,8 @@ func (l *Language) introduce(earlier []clause, result clause) bool {
 		}
 		isApposition := result.form.is(bare) // as in "the law, adopted unanimously, applies"
 		isBallot := l.ballot.MatchString(c.words)
-		isKnown := isBallot || l.matter.MatchString(c.words) || l.topic.MatchString(c.words) || result.form.kind == Consent
+		isTopic := l.matter.MatchString(c.words) && len(strings.Fields(c.words)) <= topicLimit || l.topic.MatchString(c.words)
+		isKnown := isBallot || isTopic || result.form.kind == Consent
 		return isApposition || !isKnown || l.setting.MatchString(c.words+" ") && !isBallot ||
 			l.distance.MatchString(c.words) || l.negation.MatchString(c.words) || l.retraction.MatchString(c.words)
 	})
