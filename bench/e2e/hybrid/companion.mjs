@@ -249,6 +249,7 @@ async function visitGroup(ctx) {
 async function stayBehind(ctx) {
   const { laptop, host: { view: { page } }, rig } = ctx;
   const own = await laptop.evaluate(() => globalThis.maille.call.state.room.self.identity);
+  await ctx.remote.ask(5, "camera", true);
   await sees(laptop, true);
   await rig.post("groups/open", { groups: [{ name: "Sports", members: [own.split("-").slice(0, 2).join("-")] }] });
   await shows(laptop, "#groups-companion", fr.groupsSidelined);
@@ -256,6 +257,7 @@ async function stayBehind(ctx) {
   await page.click("#groups .let-stay");
   await sees(laptop, true);
   await rig.post("groups/close", {});
+  await ctx.remote.ask(5, "camera", false);
 }
 
 async function failOver(ctx) {
