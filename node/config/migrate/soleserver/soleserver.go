@@ -46,8 +46,8 @@ type Config struct {
 }
 
 // Claim takes the key, or returns ErrTaken, and holds it until release is called.
-func Claim(ctx context.Context, cfg Config) (release func(), err error) {
-	err = cfg.exchange(ctx, cfg.take)
+func Claim(ctx context.Context, cfg Config) (release func(), _ error) {
+	err := cfg.exchange(ctx, cfg.take)
 	if errors.Is(err, ErrTaken) && pause.For(ctx, lease) { // its holder may have crashed
 		err = cfg.exchange(ctx, cfg.take)
 	}
