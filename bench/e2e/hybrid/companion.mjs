@@ -50,15 +50,6 @@ const hears = (page) => until("the page hears the tone", 4, async () => {
   return level > AUDIBLE || level;
 });
 
-/** Waits until the page decodes another participant's video, or does not. */
-const sees = (page, expected) => until(`the page ${expected ? "plays" : "plays no"} video`, 10, async () => {
-  const frames = () => page.$$eval("#grid li:not(.own) video", (videos) =>
-    videos.reduce((sum, video) => sum + video.getVideoPlaybackQuality().totalVideoFrames, 0));
-  const before = await frames();
-  await page.waitForTimeout(1000);
-  return (await frames() > before) === expected;
-});
-
 async function assertNeverUsedAudio(page) {
   const seen = await page.evaluate(() => [window.audioSeen.microphones.length, window.audioSeen.playedIn.length]);
   assert(`${seen}` === "0,0", `the page has opened ${seen[0]} microphones, and played ${seen[1]} times`);
@@ -246,18 +237,23 @@ async function visitGroup(ctx) {
   assert(rooms.every((room) => room.includes("-group-")), `the page has played in ${rooms}`);
 }
 
-async function stayBehind(ctx) {
-  const { laptop, host: { view: { page } }, rig } = ctx;
+/** An interpreter's is the only camera that a companion's page asks for. */
+async function stayBehind({ laptop, host: { view: { page } }, remote, rig }) {
+  const interprets = async (on) => {
+    await remote.ask(5, "camera", on);
+    await rig.post("interpreter", { identity: await identityOf(remote), on });
+  };
   const own = await laptop.evaluate(() => globalThis.maille.call.state.room.self.identity);
-  await ctx.remote.ask(5, "camera", true);
-  await sees(laptop, true);
+  await interprets(true);
+  await has(laptop, { video: 1 });
   await rig.post("groups/open", { groups: [{ name: "Sports", members: [own.split("-").slice(0, 2).join("-")] }] });
   await shows(laptop, "#groups-companion", fr.groupsSidelined);
-  await sees(laptop, false);
+  await has(laptop, { ...NOTHING, video: 0 });
+  if (!await page.isVisible("#groups")) for (const control of ["#more", "#groups-toggle"]) await page.click(control);
   await page.click("#groups .let-stay");
-  await sees(laptop, true);
+  await has(laptop, { video: 1 });
   await rig.post("groups/close", {});
-  await ctx.remote.ask(5, "camera", false);
+  await interprets(false);
 }
 
 async function failOver(ctx) {
