@@ -8,9 +8,9 @@ import Provider from "oidc-provider";
 
 const LIFETIME_S = 3600;
 
-/** ProConnect requires exactly these parameters. */
+/** ProConnect accepts these parameters, and refuses unknown ones. Only those of PKCE are optional there. */
 const PROCONNECT_PARAMETERS = {
-  "/auth": "acr_values client_id nonce redirect_uri response_type scope state",
+  "/auth": "acr_values client_id code_challenge code_challenge_method nonce redirect_uri response_type scope state",
   "/session/end": "id_token_hint post_logout_redirect_uri state",
 };
 
