@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"maille/node/cluster"
+	"maille/node/util/pause"
 	meetpb "maille/proto/meet"
 	meshpb "maille/proto/mesh"
 	"maille/relay/fault"
@@ -74,10 +75,8 @@ func onReachableNodes[Q proto.Message](ctx context.Context, s *Service, method c
 				return
 			}
 			errs[i] = status.Errorf(codes.Unavailable, "node %s has not confirmed that the calls have ended: %s", nodes[i], status.Convert(err).Message())
-			select {
-			case <-ctx.Done():
+			if !pause.For(ctx, disconnectRetryInterval) {
 				return
-			case <-time.After(disconnectRetryInterval):
 			}
 		}
 	})

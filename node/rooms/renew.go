@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"maille/node/room"
+	"maille/node/util/pause"
 )
 
 // renewInterval is the time between two renewals of a room's tokens. It exceeds a second, the precision of their issue
@@ -50,10 +51,8 @@ func (s *Service) renewTokens(concerns func(room string) bool, until time.Time) 
 		}
 		s.spawn(r, func() {}, func() {
 			for done := false; !done; r.Sessions.KeysChanged() {
-				select {
-				case <-s.ctx.Done():
+				if !pause.For(s.ctx, renewInterval) {
 					return
-				case <-time.After(renewInterval):
 				}
 				done = s.renewals.finish(r, s.mesh.Cluster().AgreedNow())
 			}

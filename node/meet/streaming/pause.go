@@ -17,6 +17,7 @@ import (
 	"maille/node/meet/recordings"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
+	"maille/node/util/pause"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 	"maille/relay/track"
@@ -86,10 +87,8 @@ func (s *Service) answerPause(
 	ctx context.Context, _ cluster.Scope, id *wrapperspb.StringValue,
 ) (*structpb.ListValue, error) {
 	for !s.sessionOfMeeting(id.Value).Paused {
-		select {
-		case <-ctx.Done():
+		if !pause.For(ctx, decisionInterval) {
 			return nil, ctx.Err()
-		case <-time.After(decisionInterval):
 		}
 	}
 	paused := new(structpb.ListValue)

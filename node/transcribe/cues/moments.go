@@ -141,7 +141,7 @@ func (l *Language) assents(question, answer string) bool {
 	return l.assent.MatchString(wordsOf(answer)) && !l.dissent.MatchString(wordsOf(answer))
 }
 
-// contradicted reports whether the sentences after the first retract its result. A vote stands although somebody
+// contradicted reports whether the sentences after the first retract its result. A vote stands although a participant
 // disagrees, but consent does not.
 func (l *Language) contradicted(step result, sentences, speakers []string) bool {
 	sameVote := true
