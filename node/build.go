@@ -17,6 +17,7 @@ import (
 	"maille/node/api"
 	"maille/node/audit"
 	"maille/node/auth/keys"
+	"maille/node/blob"
 	"maille/node/clientaddr"
 	"maille/node/cluster"
 	"maille/node/egress"
@@ -73,6 +74,8 @@ func (b *builder) build() (*Node, error) {
 	webhooks := add(b, webhook.New)
 	add(b, func(feature.Deps) (*legacy.Webhooks, error) { return legacy.NewWebhooks(b.legacy, webhooks), nil })
 	b.keep(onClose(func() { b.leaving.Store(true) })) // runs after egress has closed, so that its shutdown warnings are not demoted
+	b.blobs = blob.New(b.deps, b.spareBandwidth)
+	b.keep(b.blobs)
 	b.files = add(b, files.New)
 	recorder := add(b, egress.New)
 	agents := add(b, agent.New)
@@ -139,6 +142,7 @@ type builder struct {
 	transcriber *transcribe.Service
 	meetings    *meet.Service
 	files       *files.Service
+	blobs       *blob.Service
 
 	api *api.Handler // set by buildFrontend
 
@@ -172,6 +176,16 @@ func add[F feature.Feature](b *builder, build func(feature.Deps) (F, error)) (f 
 		b.keep(f)
 	}
 	return f
+}
+
+// spareBandwidth implements blob.Spare.
+func (b *builder) spareBandwidth(node string) (rate float64, limited bool) {
+	session := b.mesh.Session(node)
+	if session == nil {
+		return 0, false
+	}
+	stats := session.Stats()
+	return stats.Cap - stats.Demand, stats.Cap > 0
 }
 
 // buildCore builds the core parts, which features access through feature.Deps.

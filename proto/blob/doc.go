@@ -1,0 +1,2 @@
+// Package blobpb defines the calls with which nodes copy and read each other's objects.
+package blobpb
