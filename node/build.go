@@ -76,8 +76,8 @@ func (b *builder) build() (*Node, error) {
 	b.keep(onClose(func() { b.leaving.Store(true) })) // runs after egress has closed, so that its shutdown warnings are not demoted
 	b.blobs = blob.New(b.deps, b.spareBandwidth)
 	b.keep(b.blobs)
-	b.files = add(b, files.New)
-	recorder := add(b, egress.New)
+	b.files = add(b, func(d feature.Deps) (*files.Service, error) { return files.New(d, b.blobs) })
+	recorder := add(b, func(d feature.Deps) (*egress.Service, error) { return egress.New(d, b.blobs, b.files) })
 	agents := add(b, agent.New)
 	b.transcriber = add(b, func(d feature.Deps) (*transcribe.Service, error) {
 		return transcribe.New(d, transcribe.Parts{
@@ -103,8 +103,6 @@ func (b *builder) build() (*Node, error) {
 	if b.opts.SkipComposition {
 		recorder.SkipComposition()
 	}
-	recorder.OnStored(b.files.AddRecording)
-	recorder.DiscardIf(b.files.Discarded)
 	recorder.ResumeAfterRestart(b.meetings.OwnsRecording)
 	recorder.ContinueWhileEmpty(b.meetings.OutlastsEmptyRoom)
 	recorder.PauseLiveFor(b.meetings.StreamPause)
@@ -334,7 +332,7 @@ func (b *builder) buildFrontend(
 		Config: d.Config, Identity: o.Identity, Operator: o.Operator, Net: o.Net, Mesh: b.mesh, Store: d.Store, Keyring: b.keyring, Rooms: b.rooms,
 		Telemetry: n.telemetry, Drain: n.drain, Problems: b.problems, MeetingPage: demoPageURL(o), Log: d.Log, LogLevel: o.LogLevel,
 		Audit: auditLog.Operated, Reload: n.Reload, History: b.history, Meetings: b.meetings, ExplainRegion: regions.Explain, Faults: d.Faults, Overload: d.Overload,
-		UncopiedFiles: b.files.Uncopied, HelpDesk: b.meetings.HelpDesk(), CutOff: links.CutOff,
+		Blobs: b.blobs, HelpDesk: b.meetings.HelpDesk(), CutOff: links.CutOff,
 	})
 	b.keep(n.telemetry, n.drain, n.admin)
 

@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -17,8 +18,14 @@ import (
 	"maille/proto/livekit"
 )
 
-// splitRecording records a meeting whose recording node fails. It returns once the second part is listed.
+// splitRecording records a meeting whose recording node fails before any other has taken a copy of its chunks. It
+// returns once the second part is listed.
 func splitRecording(t *testing.T) (c *Cluster, host *visitor, failed string) {
+	return interruptedRecording(t, false)
+}
+
+// interruptedRecording records a meeting on paris, which fails after 12 s. It returns once a file is listed.
+func interruptedRecording(t *testing.T, copies bool) (c *Cluster, host *visitor, failed string) {
 	c = start(t, 41, 10*time.Millisecond, func(o *node.Options) {
 		enableMeetings(&o.Config)
 		o.SkipComposition = true
@@ -40,23 +47,29 @@ func splitRecording(t *testing.T) (c *Cluster, host *visitor, failed string) {
 			<-done
 		}
 	}
+	var obstacles []string
+	for _, name := range []string{"lyon", "brest"} {
+		if dir := storage.DefaultDir(c.Nodes[name].options.Config); !copies {
+			obstacles = append(obstacles, storage.UnfinishedDir(dir))
+			check(t, errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(storage.UnfinishedDir(dir), nil, 0o600)))
+		}
+	}
 	host.act("recording/start", nil)
 	talk(12 * time.Second)
-	for name := range c.Nodes {
-		if len(c.recordedFiles(name)) > 0 {
-			failed = name
-		}
+	failed, host.node = "paris", "lyon"
+	if len(c.recordedFiles(failed)) == 0 {
+		t.Fatal("another node is recording")
 	}
 	c.Kill(failed)
 	c.Stop(c.Nodes[failed]) // a killed node would keep recording
 	delete(speakers, failed)
-	if failed == "paris" {
-		host.node = "lyon"
+	for _, name := range obstacles {
+		check(t, os.Remove(name))
 	}
 	talk(30 * time.Second)
 	host.act("recording/stop", nil)
 	c.Part()
-	c.waitFor(time.Minute, "the second part", func() bool { return len(host.readyFiles()) == 1 })
+	c.waitFor(time.Minute, "a file", func() bool { return len(host.readyFiles()) == 1 })
 	return c, host, failed
 }
 

@@ -20,10 +20,12 @@ import (
 	"maille/mesh/rpc"
 	"maille/node/api"
 	"maille/node/auth"
+	"maille/node/blob"
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/egress"
 	"maille/node/feature"
+	"maille/node/files"
 	"maille/node/store"
 	"maille/node/webhook"
 	adminpb "maille/proto/admin"
@@ -98,9 +100,12 @@ func (c *testCluster) startNode(m *machine) *node {
 	})
 	n.webhooks, err = webhook.New(d)
 	check(c.t, err)
-	n.egress, err = egress.New(d)
+	blobs := blob.New(d, nil)
+	archive, err := files.New(d, blobs)
 	check(c.t, err)
-	n.parts = []feature.Feature{n.mesh, n.store, n.rooms, n.webhooks, n.egress}
+	n.egress, err = egress.New(d, blobs, archive)
+	check(c.t, err)
+	n.parts = []feature.Feature{n.mesh, n.store, n.rooms, n.webhooks, blobs, archive, n.egress}
 
 	check(c.t, n.mesh.Start(cluster.GossipKeys{Keyring: cfg.GossipKeys}))
 	for _, p := range n.parts {

@@ -34,7 +34,7 @@ func drainCommand() *cobra.Command {
 		Use:   "drain [NODE]",
 		Short: "Move a node's clients to other nodes and stop accepting new ones",
 		Long: `Move a node's clients to other nodes, a few at a time, while their meetings continue. Some, such
-as outbound calls, cannot move. Meeting files on its disk are copied to other nodes.
+as outbound calls, cannot move. Other nodes get copies of the meetings' data on its disk.
 
 The node accepts no new clients until it is undrained or restarted. NODE defaults to the node at
 --admin, which needs an operator certificate to drain another.`,
@@ -64,13 +64,15 @@ The node accepts no new clients until it is undrained or restarted. NODE default
 				if !a.asJSON && (res.Participants != before || res.Ended || !wait) {
 					fmt.Fprintf(cmd.OutOrStdout(), "%s is draining, %d participants remaining\n", res.Node, res.Participants)
 				}
-				if res.Files > 0 && (res.Ended || !copying) {
-					fmt.Fprintln(cmd.ErrOrStderr(), describeFiles(res))
+				if res.Files > 0 && !res.Ended && !copying {
+					fmt.Fprintf(cmd.ErrOrStderr(), "%s is copying %d recordings, transcripts, chats or files to other nodes\n", res.Node, res.Files)
 					copying = true
 				}
 				switch before = res.Participants; {
 				case res.Ended && before > 0:
 					return fmt.Errorf("%d participants remain on %s because no other node can accept them; `maille status` shows why, and `maille node undrain %s` cancels the drain", before, res.Node, res.Node)
+				case res.Ended && res.Files > 0:
+					return fmt.Errorf("%d recordings, transcripts, chats or files exist only on %s, so keep its disk; it can be restarted, and `maille status` shows why no other node takes them", res.Files, res.Node)
 				case res.Ended || !wait:
 					return nil
 				}
@@ -83,16 +85,9 @@ The node accepts no new clients until it is undrained or restarted. NODE default
 		},
 	}
 	a.register(cmd)
-	cmd.Flags().BoolVar(&wait, "wait", false, "wait until no participants are left on the node, or fail if some cannot move")
+	cmd.Flags().BoolVar(&wait, "wait", false, "wait until the participants have moved and other nodes have copies of all files, or fail if that is impossible")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation, even if this is the last node that accepts participants")
 	return cmd
-}
-
-func describeFiles(res *adminpb.DrainResponse) string {
-	if res.Ended {
-		return fmt.Sprintf("warning: %d meeting files exist only on %s, so keep its disk; its log says why no other node took them", res.Files, res.Node)
-	}
-	return fmt.Sprintf("%s is copying %d meeting files to other nodes", res.Node, res.Files)
 }
 
 // confirmDrain warns before draining the last node that accepts participants, and returns an error if the user

@@ -47,7 +47,7 @@ func healthyButSmall(s *adminpb.StatusResponse) bool {
 	for _, n := range s.Nodes {
 		switch {
 		case n.State == view.Left.String() && n.Raft == "none":
-		case n.State != view.Serving.String() || n.Stale || n.Silent || n.Raft == "none":
+		case n.State != view.Serving.String() || n.Stale || n.Silent || n.Raft == "none" || n.Copying > 0:
 			return false
 		default:
 			nodes++

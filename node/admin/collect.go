@@ -77,7 +77,7 @@ func (c *collector) add(node string, report *adminpb.StatusResponse, err error) 
 			m.DiskFree, m.DiskError = own.DiskFree, own.DiskError
 			m.Settings, m.KeyConflicts = own.Settings, own.KeyConflicts
 			m.ExampleKeys, m.ShortKeys = own.ExampleKeys, own.ShortKeys
-			m.CutOff, m.RaftError = own.CutOff, own.RaftError
+			m.CutOff, m.RaftError, m.Copying = own.CutOff, own.RaftError, own.Copying
 			m.Shedding, m.SheddingCause = own.Shedding, own.SheddingCause
 		}
 	}

@@ -34,7 +34,9 @@ func (s *Service) Drain(ctx context.Context, req *adminpb.DrainRequest) (*adminp
 		default:
 		}
 	}
-	out.Participants, out.Files = uint32(s.cfg.Rooms.Clients()), uint32(s.cfg.UncopiedFiles())
+	backlog := s.cfg.Blobs.Backlog() // a recording can end after the drain
+	out.Ended = out.Ended && backlog.Copying == 0
+	out.Participants, out.Files = uint32(s.cfg.Rooms.Clients()), uint32(backlog.Total())
 	return out, nil
 }
 

@@ -346,6 +346,11 @@ func restartRisk(s *adminpb.StatusResponse, name string) string {
 			voters++
 		}
 	}
+	for _, m := range s.Nodes {
+		if m.Copying > 0 {
+			return fmt.Sprintf("%s is still making a second copy of %d recordings, transcripts, chats or files", m.Name, m.Copying)
+		}
+	}
 	if voters == 1 {
 		return "there is only one voter; three voters tolerate one failure"
 	}

@@ -12,6 +12,7 @@ import (
 	"maille/mesh/identity"
 	"maille/node/audit"
 	"maille/node/auth/keys"
+	"maille/node/blob"
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/limits/overload"
@@ -43,8 +44,8 @@ type Config struct {
 	History   History
 	Meetings  Meetings
 	HelpDesk  HelpDesk
-	// UncopiedFiles is files.Service.Uncopied.
-	UncopiedFiles func() int
+	// Blobs knows what has no copy on another node.
+	Blobs *blob.Service
 	// Problems lists the functions through which features report problems.
 	Problems []func() []*adminpb.Problem
 	// ExplainRegion is nearest.Service.Explain.

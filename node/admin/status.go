@@ -102,6 +102,7 @@ func (s *Service) localStatus() *adminpb.StatusResponse {
 			status.CutOff, status.RaftError = s.cfg.CutOff(), raftError(s.mesh.Raft().Failed(), s.mesh.Raft().Disk())
 			status.Settings, status.KeyConflicts = s.cfg.Keyring.Fingerprints()
 			status.ExampleKeys, status.ShortKeys = s.weakKeys()
+			status.Copying = uint32(s.cfg.Blobs.Copying())
 			shed := s.cfg.Overload.Shedding()
 			status.Shedding, status.SheddingCause = shed.Level.String(), shed.Cause.String()
 		}

@@ -29,6 +29,9 @@ type Backlog struct {
 	Cause error
 }
 
+// Total returns the number of items.
+func (b Backlog) Total() int { return b.Copying + b.Stuck }
+
 type source struct {
 	noun    string
 	backlog func() Backlog
@@ -54,17 +57,12 @@ func (s *Service) backlogs(yield func(noun string, b Backlog) bool) {
 
 func (s *Service) alone() bool { return len(s.nodesIn(nil)) == 0 }
 
-func (s *Service) backlog() (sum Backlog) {
+// Backlog describes all that would be lost with this node's disk.
+func (s *Service) Backlog() (sum Backlog) {
 	for _, b := range s.backlogs {
 		sum.Copying, sum.Stuck, sum.Cause = sum.Copying+b.Copying, sum.Stuck+b.Stuck, cmp.Or(sum.Cause, b.Cause)
 	}
 	return sum
-}
-
-// Uncopied returns the number of items that would be lost with this node's disk.
-func (s *Service) Uncopied() int {
-	b := s.backlog()
-	return b.Copying + b.Stuck
 }
 
 // Copying returns the number of items whose copies a restart of any node should wait for.

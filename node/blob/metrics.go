@@ -8,7 +8,7 @@ type Metrics struct {
 	uncopied prometheus.GaugeFunc
 }
 
-// NewMetrics takes Service.Uncopied.
+// NewMetrics takes a function that returns the Total of the Backlog.
 func NewMetrics(uncopied func() int) *Metrics {
 	return &Metrics{
 		sent: prometheus.NewCounter(prometheus.CounterOpts{

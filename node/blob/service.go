@@ -47,7 +47,7 @@ var _ interface {
 func New(d feature.Deps, spare Spare) *Service {
 	s := &Service{deps: d, unit: d.Faults.Unit(fault.Service, nil), spaces: make(map[string]*Space)}
 	s.pacer = pacer{spare: spare, links: make(map[string]*link)}
-	s.metrics = NewMetrics(s.Uncopied)
+	s.metrics = NewMetrics(func() int { return s.Backlog().Total() })
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.servePeers()
 	d.Cluster.OnChange(func(node string) {
@@ -74,7 +74,7 @@ func (s *Service) Drain(ctx context.Context, _ time.Duration) {
 			space.Await(ctx, owner)
 		}
 	}
-	for s.backlog().Copying > 0 && pause.For(ctx, drainInterval) {
+	for s.Backlog().Copying > 0 && pause.For(ctx, drainInterval) {
 	}
 }
 

@@ -198,6 +198,8 @@ type Progress struct {
 	// Behind is true if some object may be only on this node. Lag is how long that has lasted.
 	Behind bool
 	Lag    time.Duration
+	// Stuck is true if no node is taking that object.
+	Stuck bool
 	// Copied is true if another node has had all of them at some time since this node started.
 	Copied bool
 }
@@ -211,7 +213,7 @@ func (s *Space) Progress(owner string) (p Progress) {
 		return p
 	}
 	if since := set.behindSince(); !since.IsZero() {
-		p.Behind, p.Lag = true, time.Since(since)
+		p.Behind, p.Lag, p.Stuck = true, time.Since(since), set.partner == "" && !set.busy
 	}
 	p.Copied = set.copied
 	return p

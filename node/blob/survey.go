@@ -27,6 +27,8 @@ type Listing struct {
 	Objects []Object
 	// Holders have at least one of them, and Silent may have some but have not answered. Both are sorted.
 	Holders, Silent []string
+	// Answered has the nodes that have listed their objects, even if they have none. It includes this node.
+	Answered []string
 
 	space   *Space
 	owner   string
@@ -77,6 +79,8 @@ func (s *Space) Survey(ctx context.Context, owner, prefix string, regions []stri
 		defer mu.Unlock()
 		if err == nil || errors.Is(err, cluster.ErrAbsent) {
 			l.Silent = slices.DeleteFunc(l.Silent, func(node string) bool { return node == nodes[i] })
+		}
+		if err == nil {
 			l.add(nodes[i], objects)
 		}
 	})
@@ -89,12 +93,21 @@ func (s *Space) Survey(ctx context.Context, owner, prefix string, regions []stri
 }
 
 func (l *Listing) add(node string, objects []Object) {
+	l.Answered = append(l.Answered, node)
 	if len(objects) > 0 {
 		l.Holders = append(l.Holders, node)
 	}
 	for _, o := range objects {
 		l.copies[o.Name] = append(l.copies[o.Name], held{node, o.Size})
 	}
+}
+
+// HoldersOf returns the nodes that have any version of an object.
+func (l *Listing) HoldersOf(name string) (nodes []string) {
+	for _, h := range l.copies[name] {
+		nodes = append(nodes, h.node)
+	}
+	return nodes
 }
 
 // Read returns the longest version of an object that it can get, and the node that has delivered it. It returns

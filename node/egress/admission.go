@@ -11,6 +11,7 @@ import (
 
 	"maille/node/cluster"
 	"maille/node/limits/overload"
+	"maille/node/work"
 	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -87,7 +88,7 @@ func (a *admission) start(ctx context.Context, info *livekit.EgressInfo) (*livek
 		Node: a.cluster.Self(), RoomEpoch: record.Epoch, Regions: record.Settings.GetAllowedRegions(),
 		AskedNs: now.UnixNano(),
 	}
-	a.topology.stamp(rec, clockAt(now))
+	a.topology.stamp(rec, work.ClockAt(now))
 	j := a.runner.newJob(p, info, rec)
 	if err := a.admit(j); err != nil {
 		return nil, err
@@ -103,7 +104,7 @@ func (a *admission) start(ctx context.Context, info *livekit.EgressInfo) (*livek
 		j.abort()
 		return nil, tooSlow(a.cluster.Self())
 	}
-	info.UpdatedAt = j.clock.now().UnixNano()
+	info.UpdatedAt = j.clock.Now().UnixNano()
 	if err := a.register(j); err != nil { // a recording that is not in the store could never be stopped
 		j.abort()
 		return nil, err

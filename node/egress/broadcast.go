@@ -51,16 +51,16 @@ func (j *job) newBroadcast(ctx context.Context) (cfg cast.Config, err error) {
 		cfg.Encoding.AudioBitrate, cfg.Encoding.SampleRate = audio.LiveBitrate, audio.Rate
 	}
 	if j.record.AskedNs == 0 {
-		j.record.AskedNs = j.clock.now().UnixNano()
+		j.record.AskedNs = j.clock.Now().UnixNano()
 	}
 	id, self := j.info.EgressId, j.env.cluster.Self()
 	for _, s := range j.plan.Live.Segments {
 		n := cast.Name(j.liveName(s.FilenamePrefix), j.liveName(s.PlaylistName), j.liveName(s.LivePlaylistName), j.liveName(defaultLiveName))
 		cfg.Segments = &cast.Segments{
 			Prefix: n.Prefix, Playlist: n.Playlist, Live: n.Live, Stamped: s.FilenameSuffix == livekit.SegmentedFileSuffix_TIMESTAMP,
-			Length:    s.Length(),
-			Writer:    func() cast.Writer { return cast.Writer{Egress: id, Term: b.term.Load(), Node: self} },
-			Requested: time.Unix(0, j.record.AskedNs), Before: j.info.SegmentResults,
+			Length: s.Length(),
+			Writer: func() cast.Writer { return cast.Writer{Egress: id, Term: b.term.Load(), Node: self} },
+			Before: j.info.SegmentResults,
 		}
 		cfg.Segments.Files, err = b.files(ctx, j, s.S3, n.Playlist)
 	}

@@ -17,7 +17,8 @@ import (
 // A recording is stopped while its node is down. Another node ends the playlist, or reports that it cannot read it.
 func TestPlaylistOfFailedNodeIsEnded(t *testing.T) {
 	encoded.Need(t)
-	const list = "#EXTM3U\n#EXT-X-VERSION:3\n#EXT-X-TARGETDURATION:6\n#EXT-X-MEDIA-SEQUENCE:0\n#EXT-X-PLAYLIST-TYPE:EVENT\n" +
+	const writer = `#EXT-X-MAILLE-WRITER:EGRESS="EG_1",TERM=0,NODE="lyon"` + "\n"
+	const list = "#EXTM3U\n#EXT-X-VERSION:3\n#EXT-X-TARGETDURATION:6\n#EXT-X-MEDIA-SEQUENCE:0\n#EXT-X-PLAYLIST-TYPE:EVENT\n" + writer +
 		"#EXT-X-PROGRAM-DATE-TIME:2000-01-01T00:00:01.000Z\n#EXTINF:4.000,\ntv_00000.ts\n"
 	for _, shared := range []bool{true, false} {
 		inMesh(t, func(m *virtual) {

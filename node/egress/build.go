@@ -14,6 +14,7 @@ import (
 	"maille/node/egress/statemachine"
 	"maille/node/egress/storage"
 	"maille/node/util/pause"
+	"maille/node/work"
 	"maille/proto/livekit"
 )
 
@@ -32,7 +33,7 @@ func (j *job) startBuild(ctx context.Context, ended time.Time) *build {
 	started := j.record.OriginNs > 0 && !j.revoked()
 	b := &build{finisher: j.newFinisher(), done: make(chan struct{})}
 	b.skipped = !started || j.roomState.onlyUnrecordable()
-	ctx, cancel := context.WithTimeout(ctx, ended.Add(chunkRetention).Sub(j.clock.now()))
+	ctx, cancel := context.WithTimeout(ctx, ended.Add(chunkRetention).Sub(j.clock.Now()))
 	if !started {
 		cancel() // the live outputs have nothing to flush
 	}
@@ -64,7 +65,8 @@ func (j *job) collect(b *build) statemachine.Result {
 	} else if b.liveErr != nil && !b.skipped {
 		j.log.Warn("failed to send live output", "err", b.liveErr)
 	}
-	if errors.Is(r.Err, file.ErrEmpty) && j.file == 0 && len(j.env.cluster.Succession(b.finisher.laggards())) > 0 {
+	lagging := j.copies == nil && len(j.env.cluster.Succession(b.finisher.laggards())) > 0
+	if errors.Is(r.Err, file.ErrEmpty) && j.file == 0 && (lagging || j.copies.mayLackAll()) {
 		r.Err = errLagging
 	}
 	switch {
@@ -129,7 +131,7 @@ func (f *finisher) finish(ctx context.Context) error {
 		return err
 	}
 	if f.resumes { // this node may have crashed during an earlier upload
-		if _, err := f.output.Versions(ctx, nodeTag(f.env.cluster.Self())); err != nil {
+		if _, err := f.output.Versions(ctx, work.Tag(f.env.cluster.Self())); err != nil {
 			return err
 		}
 	}
@@ -149,7 +151,7 @@ func (f *finisher) finish(ctx context.Context) error {
 		}
 	}
 	for _, w := range f.archive.Writers {
-		if _, tag := parseWriterID(w.ID); tag != nodeTag(f.env.cluster.Self()) {
+		if _, tag := work.ParseWriter(w.ID); tag != work.Tag(f.env.cluster.Self()) {
 			continue
 		}
 		if err := f.storeRemainder(ctx, w); err != nil {

@@ -14,7 +14,7 @@ import (
 	"maille/node/egress/storage"
 )
 
-// jobStore is the chunk storage of a job, such as a storage.Copied or a storage.Disk.
+// jobStore is the chunk storage of a job, such as a storage.Copied or copies.
 type jobStore interface {
 	storage.Store
 	Local(grace time.Duration) bool
@@ -87,8 +87,8 @@ func (j *job) discard(ctx context.Context) error {
 	return j.env.noteDeletion(chunkSetName(j.info.EgressId, j.file), j.store.Discard(ctx))
 }
 
-// setLocalOnly records whether this node has chunks that no other node can read. If the bucket is only behind, another
-// node still continues the same file, because a backend may know only the name that it asked for.
+// setLocalOnly records whether this node has chunks that no other node can read. If their copies are only behind,
+// another node still continues the same file, because a backend may know only the name that it asked for.
 func (j *job) setLocalOnly(localOnly bool) {
 	self := j.env.cluster.Self()
 	for len(j.record.OnlyOn) <= j.file {
@@ -98,7 +98,8 @@ func (j *job) setLocalOnly(localOnly bool) {
 	j.record.Lagging = slices.DeleteFunc(j.record.Lagging, func(node string) bool { return node == self })
 	switch {
 	case !localOnly:
-	case j.output != nil && (j.output.Shared() || j.wasShared && !j.output.Unshared()):
+	case j.copies != nil && (j.wasShared || j.copies.copied()),
+		j.output != nil && (j.output.Shared() || j.wasShared && !j.output.Unshared()):
 		j.record.Lagging = append(j.record.Lagging, self)
 	default:
 		j.record.OnlyOn[j.file] = self
@@ -144,12 +145,17 @@ func (j *job) openStore(ctx context.Context, recording bool) error {
 	}
 	name := chunkSetName(j.info.EgressId, j.file)
 	disk, err := storage.OpenDisk(j.workspace.dir, name)
-	if err == nil && recording && (j.resumes || j.plan.S3 == nil) {
+	if err != nil {
+		return dirError(err)
+	}
+	if recording && (j.resumes || j.plan.S3 == nil) {
 		disk.Announce()
 	}
-	if err != nil || j.plan.S3 == nil {
-		j.store, j.output = disk, disk
-		return dirError(err)
+	if j.plan.S3 == nil {
+		j.copies = &copies{Disk: disk, job: j, space: j.workspace.chunks, owner: name}
+		j.copies.regions, _ = j.topology.regionsOf(j.record, j.info)
+		j.store, j.output = j.copies, j.copies
+		return nil
 	}
 	to := j.workspace.bucket(j.plan, name, j.file, j.unit, j.setStorageErr)
 	to.HasChunks = inBucket(j.record, j.file)

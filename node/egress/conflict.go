@@ -10,6 +10,7 @@ import (
 
 	"maille/node/cluster"
 	"maille/node/egress/statemachine"
+	"maille/node/work"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -18,26 +19,13 @@ import (
 // later write, which may come from the node that should lose the conflict. The code in this file and job.write restore
 // the winning record.
 
-// claim holds the fields of a record that determine which node wins a conflict.
-type claim struct {
-	term  uint32
-	ended bool
-	node  string // "" if the recording was released
+func claimOf(rec *meshpb.Recording, info *livekit.EgressInfo) work.Claim {
+	return work.Claim{Term: int64(rec.Term), Node: rec.Node, Ended: ended(info)}
 }
 
-func claimOf(rec *meshpb.Recording, info *livekit.EgressInfo) claim {
-	return claim{rec.Term, ended(info), rec.Node}
-}
-
-// beats reports whether c wins a conflict with other. All releases must use the same ordering.
-func (c claim) beats(other claim) bool {
-	switch {
-	case c.term != other.term:
-		return c.term > other.term
-	case c.ended || other.ended:
-		return !other.ended
-	}
-	return c.node != "" && c.node < other.node
+// claim returns the claim of the job's record, also after the job has released it.
+func (j *job) claim(ended bool) work.Claim {
+	return work.Claim{Term: int64(j.record.Term), Node: j.env.cluster.Self(), Ended: ended}
 }
 
 // arbiter restores the winning record of a recording that has no job on this node.
@@ -59,7 +47,7 @@ type arbiter struct {
 func (a *arbiter) defendEnd(rec *meshpb.Recording, info *livekit.EgressInfo) {
 	a.mu.Lock()
 	final := a.finals[info.EgressId]
-	revived := final != nil && claim{term: final.Term, ended: true}.beats(claimOf(rec, info))
+	revived := final != nil && work.Claim{Term: int64(final.Term), Ended: true}.Beats(claimOf(rec, info))
 	if final != nil && misjudged(final, info) {
 		final, revived = proto.CloneOf(final), true
 		final.Term = rec.Term + 1
@@ -94,7 +82,7 @@ func (a *arbiter) expireFinals() {
 	maps.DeleteFunc(a.watched, func(_ string, w watchedEnd) bool { return time.Since(w.seen) > endedTTL })
 }
 
-// getMethod fetches a node's record of a recording by egress ID. Releases before v0.3.0 return ErrAbsent.
+// getMethod fetches a node's record of a recording by egress ID.
 const getMethod cluster.Method[*livekit.EgressInfo, *meshpb.Recording] = "GetRecording"
 
 func (a *arbiter) answerGet(_ context.Context, _ cluster.Scope, q *livekit.EgressInfo) (*meshpb.Recording, error) {
@@ -102,7 +90,7 @@ func (a *arbiter) answerGet(_ context.Context, _ cluster.Scope, q *livekit.Egres
 	if !ok {
 		return nil, cluster.ErrAbsent
 	}
-	if _, known := a.cluster.ClockAhead(clockNode(rec)); known { // for topology.learnClock
+	if stampOf(rec).Known(a.cluster) { // for Stamp.Learn
 		a.topology.stamp(rec, a.topology.clockOf(rec))
 	}
 	return rec, nil
@@ -125,8 +113,10 @@ func (a *arbiter) adoptNewer(ctx context.Context, rec *meshpb.Recording, info *l
 	wg.Wait()
 	best, bestInfo := rec, info
 	for i, answer := range answers {
-		a.topology.learnClock(rec, answer, peers[i])
-		if theirs := infoOf(answer); theirs.GetEgressId() == info.EgressId && claimOf(answer, theirs).beats(claimOf(best, bestInfo)) {
+		if answer.GetClockNode() == peers[i] {
+			stampOf(rec).Learn(a.cluster, stampOf(answer))
+		}
+		if theirs := infoOf(answer); theirs.GetEgressId() == info.EgressId && claimOf(answer, theirs).Beats(claimOf(best, bestInfo)) {
 			best, bestInfo = answer, theirs
 		}
 	}

@@ -7,26 +7,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/egress/statemachine"
+	"maille/node/work"
 	"maille/proto/livekit"
 )
-
-func TestClaims(t *testing.T) {
-	for _, tc := range []struct {
-		a, b claim
-		tie  bool // if false, a beats b
-	}{
-		{a: claim{1, false, "paris"}, b: claim{0, false, "brest"}},
-		{a: claim{1, false, ""}, b: claim{0, true, "brest"}},
-		{a: claim{1, true, "paris"}, b: claim{1, false, "brest"}},
-		{a: claim{1, false, "brest"}, b: claim{1, false, "paris"}},
-		{a: claim{1, true, "brest"}, b: claim{1, true, "paris"}, tie: true},
-		{a: claim{1, false, "brest"}, b: claim{1, false, ""}, tie: true},
-	} {
-		if tc.a.beats(tc.b) == tc.tie || tc.b.beats(tc.a) {
-			t.Errorf("%+v", tc)
-		}
-	}
-}
 
 // runsOn checks that only the given node runs a recording, and that all nodes know it.
 func (m *mesh) runsOn(id, owner string) {
@@ -146,7 +129,7 @@ func TestEndedRecordingStaysEnded(t *testing.T) {
 				} else {
 					heal()
 				}
-				time.Sleep(2 * replicationTimeout)
+				time.Sleep(2 * work.ReplicationTimeout)
 				for _, node := range []string{"lyon", "paris"} {
 					if got := m.get(node, id); !proto.Equal(got, want) || m.node(node).service.runner.job(id) != nil {
 						t.Errorf("on %s: %v", node, got)

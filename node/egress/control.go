@@ -40,7 +40,7 @@ func (c *controller) stop(q *livekit.StopEgressRequest) (*livekit.EgressInfo, er
 	return info, err
 }
 
-// stopMethod asks the node that runs a recording to stop it. Releases before v0.3.0 return ErrAbsent.
+// stopMethod asks the node that runs a recording to stop it.
 const stopMethod cluster.Method[*livekit.EgressInfo, *livekit.EgressInfo] = "StopRecording"
 
 // stopDirectly stops a recording although the table of commands is full. If no node runs the recording, the end time is
@@ -61,7 +61,7 @@ func (c *controller) stopDirectly(id string) (*livekit.EgressInfo, error) {
 		}
 		return c.registry.public(rec, info), nil
 	}
-	rec.CutNs = c.topology.clockOf(rec).now().UnixNano()
+	rec.CutNs = c.topology.clockOf(rec).Now().UnixNano()
 	rec.ExpectedEndNs = rec.CutNs
 	info.EndedAt, info.Details = c.topology.lastAlive(rec, time.Now()).UnixNano(), statemachine.ReasonStopped.Details()
 	var err error
@@ -133,7 +133,7 @@ func (c *controller) sendCommand(
 			return nil, err
 		}
 		if !stopped { // a later command must not move the time of a stop
-			o.AtNs = c.topology.clockOf(rec).now().UnixNano()
+			o.AtNs = c.topology.clockOf(rec).Now().UnixNano()
 		}
 		if !o.Stop && proto.Size(o) > ordinaryCommandSize && c.quotas.reserveOnly(commandsPrefix) {
 			return nil, exhausted("the cluster's quota for recording commands is nearly used up; use fewer or shorter stream URLs, or retry later")

@@ -137,6 +137,7 @@ func TestRestartLoopEnds(t *testing.T) {
 // A node that comes back builds a file from the chunks that only it has.
 func TestFirstPartIsSalvaged(t *testing.T) {
 	inMesh(t, func(m *virtual) {
+		m.refuseCopies()
 		id := m.record("lyon", "ann", "1", nil)
 		m.speak("ann", speech(7*time.Second))
 		restart := m.fail("lyon")

@@ -81,6 +81,7 @@ func TestDefaultStorageChanges(t *testing.T) {
 // request's own bucket is not reported.
 func TestOnStored(t *testing.T) {
 	inMesh(t, func(m *virtual) {
+		m.refuseCopies()
 		id, uploaded := m.record("lyon", "ann", "1", nil), m.record("lyon", "ann", "2", m.upload)
 		m.speak("ann", speech(6*time.Second))
 		restart := m.fail("lyon")

@@ -50,9 +50,6 @@ func (d *dispatcher) start(ctx context.Context, info *livekit.EgressInfo, id str
 	if err := plan.Check(info); err != nil {
 		return nil, err
 	}
-	if err := plan.CheckRouteSupport(info, d.deps.Raft.State().Format()); err != nil {
-		return nil, err
-	}
 	if err := webhook.Confine(ctx, info, d.deps.Keys, d.deps.Config.Current().Scopes); err != nil {
 		return nil, err
 	}

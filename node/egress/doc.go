@@ -17,22 +17,19 @@
 //
 // # Failover
 //
-// When package cluster reports that a recording's node is down, the next node that serves the room takes over (watch.go,
-// failover.go). If the chunks go to S3, where the new node can read them, the result is a single file. Otherwise the
-// new node starts a second file, and the failed node finishes the first one when it comes back. A recording
-// has its own clock, which the new node continues (clock.go).
+// When a recording's node is down, a work.Watcher lets the next node that serves the room take over in a new term
+// (watch.go, failover.go). It continues the recording's clock (clock.go) and its file, because the chunks are in a
+// bucket, or else package blob has copied them (copies.go). Only if they are on no other node does it start a second
+// file, and the failed node finishes the first one when it comes back.
 //
-// None of this needs a quorum, so during a partition two nodes can run the same recording. Afterwards, the one that took
+// The claim is provisional, so during a partition two nodes can run the same recording. Afterwards, the one that took
 // over last continues (conflict.go).
-//
-// Recordings use cluster.Takeover, but no store.Lease. The owner is a field of the record that v1.2.0 and earlier read,
-// and changes together with the list of files. The order also depends on where the chunks are, and on overload.
 //
 // # After a takeover
 //
-// Each job writes chunks under its own name (writers.go), and each file states up to where it holds each writer's media
-// (results.go). A chunk is deleted only when listed files hold it. Any other media is added to the file if all
-// chunks still exist, and otherwise becomes a further file.
+// Each job writes chunks under its own name (work.NewWriter), and each file states up to where it holds each writer's
+// media (results.go). A chunk is deleted only when listed files hold it, and the Archive says that those are safe
+// (stored.go). Any other media is added to the file if all chunks are in a bucket, and otherwise becomes a further file.
 //
 //   - The file with the requested name is conditional and reconciled, as package storage describes. The salvager
 //     rebuilds it if a late upload has replaced it. Further files are idempotent.

@@ -14,7 +14,7 @@ func (j *job) abandon(ctx context.Context) {
 	_ = j.unit.Do(func() { _ = j.store.Close() })
 	rec, info := j.registry.get(j.info.EgressId)
 	switch {
-	case info == nil || ended(info) || claimOf(rec, info).beats(claim{term: j.record.Term, node: j.env.cluster.Self()}):
+	case info == nil || ended(info) || claimOf(rec, info).Beats(j.claim(false)):
 	case rec.Term == j.record.Term:
 		j.registry.fail(rec, statemachine.ReasonPanic, string(statemachine.ReasonPanic))
 	default: // the job had not written its record yet
@@ -33,7 +33,7 @@ func (j *job) shutDown() {
 			if j.recorder != nil {
 				ctx, cancel := context.WithTimeout(context.Background(), settleTimeout)
 				defer cancel()
-				j.recorder.Stop(ctx, j.clock.now())
+				j.recorder.Stop(ctx, j.clock.Now())
 			}
 		},
 		func() { j.composition.close() },

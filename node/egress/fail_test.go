@@ -199,7 +199,7 @@ func TestTakeoverLoopRestarts(t *testing.T) {
 	inConfiguredMesh(t, b.configure, func(m *virtual) {
 		id := m.record("lyon", "ann", "1", m.upload)
 		m.speak("ann", speech(6*time.Second))
-		b.arm("findOrphans")
+		b.arm("(*successor).candidates(")
 		m.fail("lyon")
 		time.Sleep(10 * time.Second)
 		if m.node("paris").service.runner.job(id) == nil || b.monitor.Counts()["service"] != 1 {

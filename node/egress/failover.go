@@ -18,6 +18,7 @@ type successor struct {
 	registry  *registry
 	workspace *workspace
 	runner    *runner
+	arbiter   *arbiter
 }
 
 // takeOver continues the recording of a failed node. If the recording was already ending or its room has closed,
@@ -46,13 +47,10 @@ func (s *successor) takeOver(ctx context.Context, rec *meshpb.Recording) {
 	}
 	former, self := rec.Node, s.cluster.Self()
 	only := onlyOn(rec, currentFile(rec, info))
-	if len(rec.OnlyOn) == 0 && p.S3 == nil { // written by a release before v0.3.0 that did not set OnlyOn
-		only = former
-	}
 	if i := currentFile(rec, info); otherDefault(p, rec) && only == "" && i < len(own.OnlyOn) {
 		only, own.OnlyOn[i] = former, former
 	}
-	separateFile := p.File && only != self && (only != "" || p.S3 == nil || otherDefault(p, rec))
+	separateFile := p.File && only != self && (only != "" || otherDefault(p, rec))
 	finished := fileStartedAt(info, rec.OriginNs).GetFilename() != "" // by this node, when it handed the recording over
 	unstarted := rec.OriginNs == 0 && len(info.FileResults) > 0
 	s.topology.stamp(own, s.topology.clockOf(rec))
@@ -101,8 +99,8 @@ func (s *successor) takeOver(ctx context.Context, rec *meshpb.Recording) {
 	s.runner.onCommand(info.EgressId) // a command may have arrived during the takeover
 }
 
-// otherDefault reports whether a recording's chunks are in a default bucket that is not this node's. That happens while
-// a change of record.s3 is rolled out.
+// otherDefault reports whether a recording's chunks are not in this node's default storage, but in another node's. That
+// happens while a change of record.s3 is rolled out.
 func otherDefault(p *plan.Plan, rec *meshpb.Recording) bool {
-	return rec.DefaultStorage != "" && rec.DefaultStorage != p.DefaultStorage
+	return rec.DefaultStorage != p.DefaultStorage && (rec.DefaultStorage != "" || rec.OriginNs > 0)
 }

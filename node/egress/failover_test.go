@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"maille/node/work"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -33,9 +34,10 @@ func TestStopAfterNodeFailure(t *testing.T) {
 	}, "brest", "lyon", "nantes", "paris")
 }
 
-// If the chunks are on the failed node's disk, backends can see which node the recording is waiting for.
+// If the chunks are only on the failed node's disk, backends can see which node the recording is waiting for.
 func TestStopWithChunksOnFailedNode(t *testing.T) {
 	inMesh(t, func(m *virtual) {
+		m.refuseCopies()
 		id := m.record("lyon", "ann", "1", nil)
 		m.speak("ann", speech(12*time.Second))
 		restart := m.fail("lyon")
@@ -59,52 +61,11 @@ func TestStopDuringTakeover(t *testing.T) {
 		m.speak("ann", speech(12*time.Second))
 		m.fail("lyon")
 		m.network.Isolate("store")
-		time.Sleep(downDelay + time.Second)
+		time.Sleep(work.DownDelay + time.Second)
 		m.stop("paris", id)
 		m.network.Rejoin("store")
 		time.Sleep(10 * time.Second)
-		m.complete(id, 13*time.Second+downDelay)
-	}, "brest", "lyon", "paris")
-}
-
-func TestTakeoverIsDue(t *testing.T) {
-	down := time.Unix(1000, 0)
-	for _, tc := range []struct {
-		name          string
-		node          string
-		written, want time.Duration // offsets from the time of the failure
-		rank          int
-	}{
-		{"first in line", "lyon", -time.Hour, downDelay, 0},
-		{"third in line", "lyon", -time.Hour, downDelay + 2*takeoverStagger, 2},
-		{"released", "", 0, 0, 0},
-		{"released, second in line", "", 0, takeoverStagger, 1},
-		{"a recent write", "lyon", -time.Second, time.Second, 0},
-		{"the writer's clock is ahead", "lyon", time.Hour, writeDelay, 0},
-	} {
-		o := &orphan{found: down}
-		o.observe(&meshpb.Recording{Node: tc.node, BeatNs: down.Add(tc.written).UnixNano()}, nil, tc.rank, down)
-		if got := o.due(down).Sub(down); got != tc.want {
-			t.Errorf("%s: after %v, want %v", tc.name, got, tc.want)
-		}
-	}
-}
-
-// A node running an older release keeps its recording as long as its writes arrive, even if no peer reports it as
-// alive.
-func TestWritesDelayTakeover(t *testing.T) {
-	inMesh(t, func(m *virtual) {
-		id := m.record("lyon", "ann", "1", m.upload)
-		m.speak("ann", speech(6*time.Second))
-		m.rewrite("paris", id)
-		m.fail("lyon")
-		for range 10 {
-			time.Sleep(time.Second)
-			m.rewrite("paris", id)
-		}
-		m.runsOn(id, "lyon")
-		time.Sleep(writeDelay + 500*time.Millisecond)
-		m.runsOn(id, "brest")
+		m.complete(id, 13*time.Second+work.DownDelay)
 	}, "brest", "lyon", "paris")
 }
 
@@ -115,7 +76,7 @@ func TestRestartedNodeWaitsForLinks(t *testing.T) {
 		restart := m.fail("brest")
 		heal := m.isolate("brest")
 		restart()
-		time.Sleep(linkTimeout - time.Second)
+		time.Sleep(work.LinkTimeout - time.Second)
 		heal()
 		time.Sleep(time.Minute)
 		m.runsOn(id, "lyon")
@@ -153,6 +114,7 @@ func TestFileEndsWithItsMedia(t *testing.T) {
 // The node that was to start a second file fails before it has any media, and the recording is stopped.
 func TestStopBeforeTheSecondFile(t *testing.T) {
 	inMesh(t, func(m *virtual) {
+		m.refuseCopies()
 		id := m.record("lyon", "ann", "1", nil)
 		m.speak("ann", speech(6*time.Second))
 		_ = m.node("lyon").service.Close()

@@ -15,6 +15,7 @@ import (
 	"maille/node/egress/file"
 	"maille/node/egress/footage"
 	"maille/node/egress/storage"
+	"maille/node/work"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -27,6 +28,7 @@ type finisher struct {
 	info    *livekit.EgressInfo
 	archive *footage.Archive
 	stored  results
+	lost    []string // the names of listed files that no node can deliver
 }
 
 // newFinisher must be called from the goroutine that owns the job's record.
@@ -48,6 +50,7 @@ func (f *finisher) known() results {
 			all = all.with(file)
 		}
 	}
+	all = slices.DeleteFunc(all, func(file *meshpb.RecordingFile) bool { return slices.Contains(f.lost, file.Filename) })
 	for _, file := range f.stored {
 		all = all.with(file)
 	}
@@ -86,7 +89,7 @@ func (f *finisher) storeWhole(ctx context.Context, originNs int64) error {
 			return f.storeExtra(ctx, r, heldIf(last, media))
 		})
 	}
-	if errors.Is(err, fs.ErrNotExist) && f.plan.S3 != nil { // the node that has stored the file is deleting the chunks
+	if errors.Is(err, fs.ErrNotExist) { // the node that has stored the file is deleting the chunks
 		return fmt.Errorf("%w: %w", storage.ErrTaken, err)
 	}
 	return err
@@ -153,6 +156,13 @@ func describeRendering(r rendering, held map[string]time.Duration) *meshpb.Recor
 func (f *finisher) offer(ctx context.Context, r rendering, held map[string]time.Duration) error {
 	out, known := describeRendering(r, held), f.known()
 	name := f.fileName(f.info, f.nameTime(f.rec, out.OriginNs), r.extension)
+	if f.copies != nil {
+		out.Node = f.env.cluster.Self()
+	}
+	// The archive takes files of one name for copies, but each side of a partition can have what the other lacks.
+	if f.copies != nil && severalNodes(r.media.Held()) && f.workspace.archive.Keeps(f.info.RoomName, name) {
+		name = f.contentName(r, out)
+	}
 	before := known.main(out.OriginNs)
 	if before != nil {
 		out.Revision = before.Revision + 1
@@ -161,7 +171,7 @@ func (f *finisher) offer(ctx context.Context, r rendering, held map[string]time.
 		return storage.ErrTaken
 	}
 	version := storage.Version{
-		Node: nodeTag(f.env.cluster.Self()), OriginNs: out.OriginNs, Samples: out.Samples, Size: r.size,
+		Node: work.Tag(f.env.cluster.Self()), OriginNs: out.OriginNs, Samples: out.Samples, Size: r.size,
 	}
 	// Without a quorum, this node may have missed that the file was stored, and then deleted by its owner.
 	mayCreate := before == nil && (f.env.deps.Raft.Quorum() || f.file > 0 || !f.hasFirstWriter())
@@ -175,7 +185,7 @@ func (f *finisher) offer(ctx context.Context, r rendering, held map[string]time.
 // hasFirstWriter reports whether the job that began the recording has chunks. Only it marks them as complete.
 func (f *finisher) hasFirstWriter() bool {
 	return slices.ContainsFunc(f.archive.Writers, func(w footage.Writer) bool {
-		term, _ := parseWriterID(w.ID)
+		term, _ := work.ParseWriter(w.ID)
 		return term == 0
 	})
 }
@@ -192,16 +202,20 @@ func (f *finisher) mayCollide(name string, originNs int64, known results) bool {
 	return taken || f.file > 0 && !f.env.deps.Raft.Quorum() && !f.output.Shared()
 }
 
-// storeExtra stores a file under a name that says where it starts. The name also depends on the content, so that nodes
-// never replace each other's with something else.
-func (f *finisher) storeExtra(ctx context.Context, r rendering, held map[string]time.Duration) error {
-	out := describeRendering(r, held)
-	out.Extra = true
+// contentName returns a name that says where a file starts. It also depends on the content, so that nodes never replace
+// each other's files with something else.
+func (f *finisher) contentName(r rendering, out *meshpb.RecordingFile) string {
 	sum := sha256.Sum256(fmt.Append(nil, out.StartedNs, out.Size, r.media.Held()))
 	offset := time.Duration(max(out.StartedNs-cmp.Or(f.info.StartedAt, out.OriginNs), 0))
 	extension := fmt.Sprintf("from-%ds-%x.%s", offset/time.Second, sum[:3], r.extension)
-	name := f.fileName(f.info, f.nameTime(f.rec, out.OriginNs), extension)
-	placed, err := f.output.Finish(ctx, name, r.content, r.size)
+	return f.fileName(f.info, f.nameTime(f.rec, out.OriginNs), extension)
+}
+
+// storeExtra stores a file that does not get the requested name.
+func (f *finisher) storeExtra(ctx context.Context, r rendering, held map[string]time.Duration) error {
+	out := describeRendering(r, held)
+	out.Extra = true
+	placed, err := f.output.Finish(ctx, f.contentName(r, out), r.content, r.size)
 	if err == nil {
 		f.add(out, placed)
 	}
@@ -213,7 +227,7 @@ func (f *finisher) storeExtra(ctx context.Context, r rendering, held map[string]
 func (f *finisher) add(file *meshpb.RecordingFile, placed storage.Placed) {
 	file.Filename, file.Location = placed.Filename, placed.Location
 	f.stored = f.stored.with(file)
-	if f.workspace.onStored == nil || f.plan.S3 != nil && f.plan.DefaultStorage == "" {
+	if f.plan.S3 != nil && f.plan.DefaultStorage == "" {
 		return
 	}
 	out := StoredFile{
@@ -228,7 +242,7 @@ func (f *finisher) add(file *meshpb.RecordingFile, placed storage.Placed) {
 	if !f.ended.IsZero() { // only an upper bound
 		out.Ended = time.Unix(0, max(f.rec.ExpectedEndNs, out.Info.EndedAt))
 	}
-	f.workspace.onStored(out)
+	f.workspace.archive.AddRecording(out)
 }
 
 // list adds the stored files to the results of a recording whose record this job does not write.

@@ -17,6 +17,7 @@ import (
 	"maille/node/egress/recorder"
 	"maille/node/egress/statemachine"
 	"maille/node/egress/storage"
+	"maille/node/work"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	"maille/relay/fault"
@@ -37,12 +38,13 @@ type job struct {
 	term   int // initial record.Term
 	// resumes is set unless this job starts the recording.
 	resumes bool
-	writer  string // see newWriterID
-	clock   clock
+	writer  string // see work.NewWriter
+	clock   work.Clock
 	store   jobStore
 	output  fileStore // the same as store, or nil if there is no file output
+	copies  *copies   // the same as output, or nil if that is a bucket
 	log     *slog.Logger
-	// wasShared is set if the bucket has accepted the chunks of the file that this job continues.
+	// wasShared is set if the bucket or another node has accepted the chunks of the file that this job continues.
 	wasShared bool
 	// unit ends the recording if it panics. parser runs the code that parses a publisher's media. In a composite it is a
 	// separate unit, whose panics affect only that publisher's track.
@@ -123,7 +125,7 @@ func (j *job) start(room *meshpb.Room) (err error) {
 	}
 	err = nil
 	cfg := recorder.Config{
-		Store: j.store, Writer: j.writer, Takeover: j.resumes, Tracks: before.Tracks(), Now: j.clock.now, Log: j.log,
+		Store: j.store, Writer: j.writer, Takeover: j.resumes, Tracks: before.Tracks(), Now: j.clock.Now, Log: j.log,
 		Loudest: j.plan.Composite(), Live: j.plan.Live.Any(), Stage: stage(j.plan), Unit: j.unit, Parser: j.parser,
 		OnStart: func(at time.Time) { j.origin.Store(at.UnixNano()); j.started <- at },
 		Failed:  func(err error) { j.failed <- err },
@@ -170,8 +172,8 @@ func (j *job) resume(ctx context.Context) (*footage.Selection, error) {
 	if originNs > 0 {
 		origin := time.Unix(0, originNs)
 		j.origin.Store(originNs)
-		j.clock = j.clock.notBefore(origin.Add(stored.Latest(originNs)))
-		j.resumed = j.clock.now().Sub(origin)
+		j.clock = j.clock.NotBefore(origin.Add(stored.Latest(originNs)))
+		j.resumed = j.clock.Now().Sub(origin)
 	}
 	return stored.Whole(j.fromStart()), err
 }
@@ -225,6 +227,6 @@ func (j *job) noteEnd(why statemachine.Reason, at time.Time) {
 	case why == statemachine.ReasonLimit:
 		j.record.CutNs = at.UnixNano()
 	case why == statemachine.ReasonStopped: // at is earlier than the request if the room was already empty
-		j.record.CutNs = max(at.UnixNano(), cmp.Or(stopped, j.clock.now().UnixNano()))
+		j.record.CutNs = max(at.UnixNano(), cmp.Or(stopped, j.clock.Now().UnixNano()))
 	}
 }

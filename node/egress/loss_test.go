@@ -135,7 +135,7 @@ func TestLateMediaBecomesAFile(t *testing.T) {
 	tail := regexp.MustCompile(`Missing media: (10\.9|11)s at 9(\.1)?s$`) // the last draft falls on one of two polls
 	for _, deleted := range []bool{false, true} {
 		inMesh(t, func(m *virtual) {
-			m.node("lyon").service.DiscardIf(func(string, string) bool { return deleted })
+			m.deleted.Store(deleted)
 			id := m.record("lyon", "ann", "1", m.upload)
 			m.speak("ann", words(0, 10))
 			heal := m.isolate("lyon")
@@ -325,7 +325,7 @@ func TestTakeoverWithAWrongClock(t *testing.T) {
 	for _, tc := range []struct{ ahead, measured, want time.Duration }{
 		{2 * time.Minute, 2 * time.Minute, 20 * time.Second},
 		{-2 * time.Minute, -2 * time.Minute, 20 * time.Second},
-		{2 * time.Minute, 0, 17 * time.Second},
+		{2 * time.Minute, 0, 18 * time.Second},
 	} {
 		inMesh(t, func(m *virtual) {
 			m.node("lyon").Cluster.CorrectClock(tc.ahead) // the recording gets this clock

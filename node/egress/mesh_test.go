@@ -21,6 +21,7 @@ import (
 	"maille/bench/encoded"
 	meshnet "maille/mesh"
 	"maille/node/api"
+	"maille/node/blob"
 	"maille/node/cluster/clustertest"
 	"maille/node/feature"
 	"maille/node/room"
@@ -49,6 +50,10 @@ type mesh struct {
 	// settle, if not nil, waits until the nodes have nothing left to do at this instant.
 	settle func()
 
+	// safety, if not nil, makes the files the archive's. deleted makes their owner delete all recordings.
+	safety  func(node, filename string) Safety
+	deleted atomic.Bool
+
 	// roster holds the participants that automatic recordings see.
 	roster atomic.Pointer[[]*livekit.ParticipantInfo]
 
@@ -56,7 +61,7 @@ type mesh struct {
 	behind string             // the node to which Raft has not replicated the room yet
 	nodes  map[string]*member // nodes that have not failed
 	all    []*member
-	stored []string // the node and egress ID of each file that OnStored has reported
+	stored []string // the node and egress ID of each file that the archive has received
 }
 
 type dialFunc func(ctx context.Context, network, addr string) (net.Conn, error)
@@ -71,6 +76,7 @@ type member struct {
 	dial    dialFunc
 	cut     func()
 	store   *store.Store
+	blobs   *blob.Service
 	service *Service
 	tracks  []media.Recordable
 	players map[string]*encoded.Player
@@ -138,27 +144,41 @@ func (m *mesh) start(name, dir string) *member {
 		}
 	})
 	var err error
-	if n.service, err = New(d); err != nil {
+	n.blobs = blob.New(d, nil)
+	if n.service, err = New(d, n.blobs, n); err != nil {
 		m.t.Fatal(err)
 	}
-	n.service.OnStored(func(f StoredFile) {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		if m.nodes[name] == n {
-			m.stored = append(m.stored, name+" "+f.EgressID)
-		}
-	})
 	m.mu.Lock()
 	m.nodes[name], m.all = n, append(m.all, n)
 	m.mu.Unlock()
 	n.Start()
+	n.blobs.Start()
 	n.service.Start()
 	return n
+}
+
+// A member is the Archive of its node.
+
+func (n *member) Keeps(string, string) bool { return n.m.safety != nil }
+
+func (n *member) SafetyOf(_ context.Context, _, filename string) Safety {
+	return n.m.safety(n.Name, filename)
+}
+
+func (n *member) Discarded(string, string) bool { return n.m.deleted.Load() }
+
+func (n *member) AddRecording(f StoredFile) {
+	n.m.mu.Lock()
+	defer n.m.mu.Unlock()
+	if n.m.nodes[n.Name] == n {
+		n.m.stored = append(n.m.stored, n.Name+" "+f.EgressID)
+	}
 }
 
 // close shuts a node down. It is safe to call more than once.
 func (n *member) close() {
 	_ = n.service.Close()
+	_ = n.blobs.Close()
 	for _, p := range n.tracks {
 		p.Track.Close()
 	}

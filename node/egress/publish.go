@@ -76,7 +76,7 @@ func trimStreams(info *livekit.EgressInfo) {
 // another node has overwritten it. If the stored record wins the conflict, write sets j.superseded and stops writing.
 func (j *job) write() (owner bool, err error) {
 	stored, _ := j.registry.recordings.Get(j.info.EgressId)
-	if theirs := infoOf(stored); theirs != nil && claimOf(stored, theirs).beats(claim{j.record.Term, ended(j.info), j.env.cluster.Self()}) {
+	if theirs := infoOf(stored); theirs != nil && claimOf(stored, theirs).Beats(j.claim(ended(j.info))) {
 		if j.outlasts(theirs) {
 			j.record.Term = stored.Term + 1
 		} else {
@@ -97,7 +97,7 @@ func (j *job) write() (owner bool, err error) {
 	if j.record.BeatNs = stored.GetBeatNs(); proto.Equal(j.record, stored) {
 		return true, nil
 	}
-	j.record.BeatNs = j.clock.now().UnixNano()
+	j.record.BeatNs = j.clock.Now().UnixNano()
 	return true, j.registry.put(j.record, info)
 }
 
@@ -110,7 +110,7 @@ func (j *job) outlasts(theirs *livekit.EgressInfo) bool {
 
 // notify publishes the recording's state to the cluster and sends a webhook event, unless the job is superseded.
 func (j *job) notify(event string) {
-	j.info.UpdatedAt = j.clock.now().UnixNano()
+	j.info.UpdatedAt = j.clock.Now().UnixNano()
 	if j.publish() {
 		j.registry.emit(event, j.record, j.info)
 	}

@@ -2,11 +2,11 @@ package egress
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"maille/node/cluster"
 	"maille/node/egress/storage"
+	"maille/node/work"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -18,7 +18,7 @@ const (
 	purgeInterval  = time.Hour
 	// purgeDelay is the Delay of the chores in buckets. It must not exceed the wait for the first purge, or a node that
 	// starts while a peer is down would skip them for a purgeInterval.
-	purgeDelay = linkTimeout
+	purgeDelay = work.LinkTimeout
 	// leftoverTTL is how long the cluster remembers which chunks to delete. It exceeds chunkRetention in case the
 	// storage is unavailable when they expire.
 	leftoverTTL = chunkRetention + 2*24*time.Hour
@@ -37,7 +37,7 @@ type purger struct {
 
 // run periodically deletes the chunks of failed recordings until ctx is done.
 func (p *purger) run(ctx context.Context) {
-	for wait := linkTimeout; ; wait = purgeInterval {
+	for wait := work.LinkTimeout; ; wait = purgeInterval {
 		select {
 		case <-time.After(wait):
 		case <-ctx.Done():
@@ -61,14 +61,14 @@ func (p *purger) run(ctx context.Context) {
 
 // active reports whether a recording is in progress on any node. name is the name under which its chunks are stored.
 func (p *purger) active(name string) bool {
-	id, _, _ := strings.Cut(name, ".")
+	id, _ := parseChunkSetName(name)
 	_, info := p.registry.get(id)
 	return p.runner.job(id) != nil || info != nil && !ended(info)
 }
 
 // resolve has one node salvage the chunks that an ended recording left in its bucket, or delete them once they expire.
 func (p *purger) resolve(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo) {
-	if p.topology.clockOf(rec).now().Sub(time.Unix(0, info.EndedAt)) >= chunkRetention {
+	if p.topology.clockOf(rec).Now().Sub(time.Unix(0, info.EndedAt)) >= chunkRetention {
 		if p.cluster.Designated(cluster.Chore{Delay: purgeDelay}) {
 			p.purgeBucket(ctx, rec, info)
 		}

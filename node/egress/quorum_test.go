@@ -84,7 +84,7 @@ func TestCostDoesNotGrowWithEndedRecordings(t *testing.T) {
 		queries := []*livekit.ListEgressRequest{{Active: true}, {RoomName: "standup"}, {RoomName: "old", Active: true}, {EgressId: "EG_1"}}
 		cost := func() float64 {
 			return testing.AllocsPerRun(3, func() {
-				a.service.watcher.suspect("lyon")
+				a.service.watcher.Suspect("lyon")
 				time.Sleep(10 * time.Second)
 				a.service.dispatcher.candidates(a.service.topology.room("standup"))
 				for _, q := range queries {

@@ -6,13 +6,14 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/work"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
 
 // watchedEnd is what a record said when its recording was ending or had ended.
 type watchedEnd struct {
-	claim claim
+	claim work.Claim
 	files results
 	seen  time.Time
 }
@@ -40,7 +41,7 @@ func (a *arbiter) reconcile(rec *meshpb.Recording, info *livekit.EgressInfo) {
 			a.log.Warn("failed to list the files of a recording", "egress", id, "err", err)
 		}
 	}
-	if before.claim.node == self && rec.Node != self && now.claim.beats(before.claim) {
-		a.registry.repeat(id, before.claim.ended)
+	if before.claim.Node == self && rec.Node != self && now.claim.Beats(before.claim) {
+		a.registry.repeat(id, before.claim.Ended)
 	}
 }

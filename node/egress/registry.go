@@ -88,7 +88,7 @@ func (r *registry) cutTime(rec *meshpb.Recording, id string) int64 {
 func (r *registry) addFiles(id string, files results) error {
 	rec, info := r.getWithCredentials(id)
 	for _, f := range files {
-		sum := sha256.Sum256(fmt.Append(nil, f.Location, f.StartedNs, f.Size, f.Revision))
+		sum := sha256.Sum256(fmt.Append(nil, f.Location, f.StartedNs, f.Size, f.Revision, f.Node))
 		if err := r.separateFiles.Put(fmt.Sprintf("%s/%x", id, sum[:8]), f); err != nil {
 			return err
 		}
@@ -138,7 +138,7 @@ func (r *registry) failOrphan(rec *meshpb.Recording, why statemachine.Reason, me
 // fail ends a recording that has no working job. Unless another job may still build its file, fail announces the failure,
 // and leaves the chunks to the salvager.
 func (r *registry) fail(rec *meshpb.Recording, why statemachine.Reason, message string) {
-	info, now := r.describe(rec), r.topology.clockOf(rec).now().UnixNano()
+	info, now := r.describe(rec), r.topology.clockOf(rec).Now().UnixNano()
 	if why.IsFault() && len(info.FileResults) > 0 && mayRetry(rec) {
 		r.interrupt(rec, info, why)
 		return

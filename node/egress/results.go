@@ -33,7 +33,10 @@ func resultsOf(rec *meshpb.Recording, info *livekit.EgressInfo, separate []*mesh
 		out = out.with(f)
 	}
 	for _, f := range info.FileResults {
-		if f.Filename != "" && out.index(f.Location, f.StartedAt) < 0 { // v1.3.0 or earlier has built it
+		described := func(other *meshpb.RecordingFile) bool {
+			return other.Location == f.Location && other.StartedNs == f.StartedAt
+		}
+		if f.Filename != "" && !slices.ContainsFunc(out, described) { // v1.3.0 and earlier stored only this
 			out = append(out, &meshpb.RecordingFile{
 				Filename: f.Filename, Location: f.Location, Size: f.Size,
 				StartedNs: f.StartedAt, DurationNs: f.Duration,
@@ -52,15 +55,13 @@ func fileStartedAt(info *livekit.EgressInfo, ns int64) *livekit.FileInfo {
 	return nil
 }
 
-// index finds a file. The location is not enough, because nodes with separate disks can use the same path.
-func (r results) index(location string, startedNs int64) int {
-	return slices.IndexFunc(r, func(f *meshpb.RecordingFile) bool {
-		return f.Location == location && f.StartedNs == startedNs
-	})
-}
-
+// with adds a file, or replaces a lesser version. The location does not identify a file, because nodes with separate
+// disks can use the same path.
 func (r results) with(f *meshpb.RecordingFile) results {
-	switch i := r.index(f.Location, f.StartedNs); {
+	same := func(other *meshpb.RecordingFile) bool {
+		return other.Location == f.Location && other.StartedNs == f.StartedNs && other.Node == f.Node
+	}
+	switch i := slices.IndexFunc(r, same); {
 	case i < 0:
 		return append(r, f)
 	case supersedes(f, r[i]):
@@ -192,6 +193,12 @@ func (r results) show(rec *meshpb.Recording, info *livekit.EgressInfo) {
 	}
 	if len(r) > 0 && info.Status == livekit.EgressStatus_EGRESS_ABORTED {
 		info.Status, info.Error = livekit.EgressStatus_EGRESS_COMPLETE, ""
+	}
+	unbuilt := func(f *livekit.FileInfo) bool { return f.EndedAt == 0 }
+	allEmpty := len(r) == 0 && len(info.FileResults) > 0 && !slices.ContainsFunc(info.FileResults, unbuilt)
+	if allEmpty && info.Status == livekit.EgressStatus_EGRESS_COMPLETE { // it ended before its first part turned out empty
+		info.Status, info.Error = livekit.EgressStatus_EGRESS_ABORTED, "its node failed before it had stored any media"
+		info.FileResults = info.FileResults[:1]
 	}
 	if len(gaps) > 0 {
 		info.Details = strings.TrimPrefix(info.Details+". "+describeMissing(gaps), ". ")

@@ -17,3 +17,15 @@ func TestFailedRecordingListsOnlyTheFilesThatExist(t *testing.T) {
 		t.Errorf("listed %v", info.FileResults)
 	}
 }
+
+func TestRecordingWhosePartsAreAllEmptyIsNotComplete(t *testing.T) {
+	const complete, aborted = livekit.EgressStatus_EGRESS_COMPLETE, livekit.EgressStatus_EGRESS_ABORTED
+	for firstEnded, want := range map[int64]livekit.EgressStatus{0: complete, 1: aborted} { // 0 while its node is down
+		info := &livekit.EgressInfo{
+			Status: complete, FileResults: []*livekit.FileInfo{{StartedAt: 1, EndedAt: firstEnded}, {StartedAt: 2, EndedAt: 2}},
+		}
+		if results(nil).show(new(meshpb.Recording), info); info.Status != want {
+			t.Errorf("listed %v", info)
+		}
+	}
+}

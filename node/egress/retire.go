@@ -7,22 +7,28 @@ import (
 
 	"maille/node/egress/footage"
 	"maille/node/egress/storage"
+	"maille/node/work"
 	meshpb "maille/proto/mesh"
 )
 
-// retire deletes the chunks whose media is in listed files that no other node can replace any more. It reports whether
-// none is left. overdue is set once absent nodes no longer get the chance to continue the file.
+// retire deletes the chunks whose media is in listed files that no other node can replace or lose any more. It reports
+// whether none is left. overdue is set once absent nodes no longer get the chance to continue the file.
 func (f *finisher) retire(ctx context.Context, overdue bool) (done bool, err error) {
 	if err := f.open(ctx); err != nil {
 		return false, err
 	}
-	versions, err := f.output.Versions(ctx, nodeTag(f.env.cluster.Self()))
+	versions, err := f.output.Versions(ctx, work.Tag(f.env.cluster.Self()))
 	if err != nil || f.contested(versions, overdue) {
 		return false, err
 	}
 	for _, v := range versions {
 		if replaced, err := f.replacedBy(ctx, v); replaced || err != nil {
 			return false, err
+		}
+	}
+	for _, safety := range f.safety(ctx) {
+		if safety != Safe {
+			return false, nil
 		}
 	}
 	var chunks []string
@@ -32,7 +38,7 @@ func (f *finisher) retire(ctx context.Context, overdue bool) (done bool, err err
 		if err != nil {
 			return false, err
 		}
-		if left == nil && f.mayDelete(w) {
+		if left == nil && f.mayDelete(w, overdue) {
 			chunks = append(chunks, w.Chunks...)
 		} else {
 			done = false
@@ -66,12 +72,12 @@ func (f *finisher) contested(versions []storage.Version, overdue bool) bool {
 		return listed == nil || v.Samples > listed.Samples
 	})
 	absent := slices.ContainsFunc(rivals(f.archive.Writers, f.rec.Term, self), func(w footage.Writer) bool {
-		_, tag := parseWriterID(w.ID)
+		_, tag := work.ParseWriter(w.ID)
 		return !quorum || !f.topology.tagAlive(tag)
 	})
 	// Only a node that has stored a better version removes this node's marker.
 	offered := slices.ContainsFunc(f.stored, func(file *meshpb.RecordingFile) bool { return !file.Extra })
-	marked := slices.ContainsFunc(versions, func(v storage.Version) bool { return v.Node == nodeTag(self) })
+	marked := slices.ContainsFunc(versions, func(v storage.Version) bool { return v.Node == work.Tag(self) })
 	return unheard || absent || offered && !marked && f.output.Shared()
 }
 
@@ -102,8 +108,12 @@ func (f *finisher) replacedBy(ctx context.Context, v storage.Version) (bool, err
 	return size == v.Size, err
 }
 
-// mayDelete excludes other nodes' chunks in a shared directory. They have no copy, and may still grow.
-func (f *finisher) mayDelete(w footage.Writer) bool {
-	_, tag := parseWriterID(w.ID)
-	return f.plan.S3 != nil || tag == "" || tag == nodeTag(f.env.cluster.Self())
+// mayDelete keeps another node's chunks on a disk until that node has deleted its own, because the directory may be
+// shared, and they may still grow.
+func (f *finisher) mayDelete(w footage.Writer, overdue bool) bool {
+	if _, tag := work.ParseWriter(w.ID); f.copies == nil || tag == "" || tag == work.Tag(f.env.cluster.Self()) {
+		return true
+	}
+	c := f.copies.custodyOf(w)
+	return c.released || overdue && !c.kept
 }

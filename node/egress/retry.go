@@ -39,7 +39,7 @@ func (r *registry) interrupt(rec *meshpb.Recording, info *livekit.EgressInfo, wh
 	info.Details = cmp.Or(info.Details, why.Details())
 	clock := r.topology.clockOf(rec)
 	r.topology.stamp(rec, clock)
-	rec.Node, rec.BeatNs = "", clock.now().UnixNano()
+	rec.Node, rec.BeatNs = "", clock.Now().UnixNano()
 	rec.FailedBuilds++
 	var err error
 	if rec.Info, err = proto.Marshal(info); err == nil {

@@ -43,7 +43,7 @@ func (j *job) run(ctx context.Context) {
 		if l.state.Phase != statemachine.Recording {
 			l.step(ctx)
 		} else if j.unit.Do(func() { l.step(ctx) }) != nil { // the media so far can still become a file
-			l.queued = &statemachine.Event{Kind: statemachine.Stop, At: j.clock.now(), Reason: statemachine.ReasonPanic}
+			l.queued = &statemachine.Event{Kind: statemachine.Stop, At: j.clock.Now(), Reason: statemachine.ReasonPanic}
 		}
 	}
 }
@@ -78,7 +78,7 @@ func (l *loop) next(ctx context.Context) statemachine.Event {
 		l.queued = nil
 		return *queued
 	case j.superseded:
-		return statemachine.Event{Kind: statemachine.Superseded, At: j.clock.now()}
+		return statemachine.Event{Kind: statemachine.Superseded, At: j.clock.Now()}
 	case l.state.Phase.Waits():
 		return l.wait(ctx)
 	}
@@ -115,9 +115,9 @@ func (l *loop) wait(ctx context.Context) statemachine.Event {
 		return statemachine.Event{Kind: statemachine.RecordChanged}
 	case <-l.ticks:
 		j.checkPause()
-		return statemachine.Event{Kind: statemachine.Tick, At: j.clock.now(), EmptySince: j.abandonedSince()}
+		return statemachine.Event{Kind: statemachine.Tick, At: j.clock.Now(), EmptySince: j.abandonedSince()}
 	case why := <-j.stop:
-		stop := statemachine.Event{Kind: statemachine.Stop, At: j.clock.now(), Reason: why, EmptySince: j.emptySince()}
+		stop := statemachine.Event{Kind: statemachine.Stop, At: j.clock.Now(), Reason: why, EmptySince: j.emptySince()}
 		if len(j.started) == 0 {
 			return stop
 		}
@@ -125,15 +125,15 @@ func (l *loop) wait(ctx context.Context) statemachine.Event {
 		return statemachine.Event{Kind: statemachine.MediaStarted, At: <-j.started}
 	case err := <-j.failed:
 		j.log.Warn("failed to store recording", "err", err)
-		return statemachine.Event{Kind: statemachine.Stop, At: j.clock.now(), Reason: statemachine.ReasonStorage}
+		return statemachine.Event{Kind: statemachine.Stop, At: j.clock.Now(), Reason: statemachine.ReasonStorage}
 	case <-canceled:
-		return statemachine.Event{Kind: statemachine.Stop, At: j.clock.now(), Reason: statemachine.ReasonShutdown}
+		return statemachine.Event{Kind: statemachine.Stop, At: j.clock.Now(), Reason: statemachine.ReasonShutdown}
 	case <-built:
 		return statemachine.Event{Kind: statemachine.BuildEnded}
 	}
 }
 
-func (j *job) emptySince() time.Time { return j.clock.at(j.roomState.emptySince()) }
+func (j *job) emptySince() time.Time { return j.clock.At(j.roomState.emptySince()) }
 
 // abandonedSince is like emptySince, but zero while the participants are expected back.
 func (j *job) abandonedSince() time.Time {

@@ -11,6 +11,7 @@ import (
 	"maille/node/cluster"
 	"maille/node/egress/plan"
 	"maille/node/egress/statemachine"
+	"maille/node/work"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	"maille/relay/fault"
@@ -36,7 +37,7 @@ func (r *runner) newJob(p *plan.Plan, info *livekit.EgressInfo, rec *meshpb.Reco
 		file: currentFile(rec, info), plan: p, room: info.RoomName, info: info, record: rec, term: int(rec.Term),
 		log: r.log.With("room", info.RoomName, "egress", info.EgressId), recordChanged: make(chan struct{}, 1),
 		started: make(chan time.Time, 1), stop: make(chan statemachine.Reason, 1), failed: make(chan error, 1), leave: func() {},
-		healthySince: time.Now(), resumes: rec.Term > 0, writer: newWriterID(rec.Term, r.cluster.Self()),
+		healthySince: time.Now(), resumes: rec.Term > 0, writer: work.NewWriter(int64(rec.Term), r.cluster.Self()),
 		clock: r.topology.clockOf(rec),
 	}
 	j.wasShared = rec.OriginNs > 0 && onlyOn(rec, j.file) == ""

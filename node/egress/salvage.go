@@ -10,6 +10,7 @@ import (
 	"maille/node/egress/file"
 	"maille/node/egress/footage"
 	"maille/node/egress/storage"
+	"maille/node/work"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -41,11 +42,16 @@ func salvageActionFor(rec *meshpb.Recording, info *livekit.EgressInfo, file int)
 // salvage stores the media in a set of chunks that no listed file holds, and then deletes them. It reports whether
 // nothing is left to do.
 func (f *finisher) salvage(ctx context.Context) (done bool, err error) {
-	if deleted := f.workspace.deleted; deleted != nil && deleted(f.info.RoomName, f.info.EgressId) || f.revoked() {
+	if f.workspace.archive.Discarded(f.info.RoomName, f.info.EgressId) || f.revoked() {
 		err := f.discard(ctx)
 		return err == nil, err
 	}
-	overdue := ended(f.info) && f.clock.now().Sub(time.Unix(0, max(f.info.EndedAt, f.info.UpdatedAt))) >= absenceTimeout
+	overdue := ended(f.info) && f.clock.Now().Sub(time.Unix(0, max(f.info.EndedAt, f.info.UpdatedAt))) >= absenceTimeout
+	for name, safety := range f.safety(ctx) {
+		if safety == Lost {
+			f.lost, overdue = append(f.lost, name), true
+		}
+	}
 	if err := f.open(ctx); err != nil {
 		return false, err
 	}
@@ -73,14 +79,16 @@ func (f *finisher) salvage(ctx context.Context) (done bool, err error) {
 // answersFor reports whether this node stores a writer's media, instead of leaving that to the writer's node.
 func (f *finisher) answersFor(w footage.Writer, overdue bool) bool {
 	self, only := f.env.cluster.Self(), onlyOn(f.rec, f.file)
-	switch _, tag := parseWriterID(w.ID); {
-	case tag == nodeTag(self):
+	switch _, tag := work.ParseWriter(w.ID); {
+	case tag == work.Tag(self):
 		return true
 	case tag == "": // v1.3.0 and earlier do not name the node
 		return only == self || only == "" || overdue
-	default:
-		return overdue && (f.plan.S3 != nil || !f.topology.tagAlive(tag))
+	case f.copies == nil:
+		return overdue
 	}
+	c := f.copies.custodyOf(w)
+	return c.first && (c.released || overdue && !c.kept)
 }
 
 // errPostponed means that another node is expected to store the media.
@@ -99,6 +107,9 @@ func (f *finisher) salvageWriter(ctx context.Context, w footage.Writer, overdue 
 	holderDown := w.OriginNs == f.rec.OriginNs && only != "" && !f.env.cluster.Health(only).Alive()
 	if unbuilt && holderDown && f.plan.S3 != nil && !overdue {
 		return errPostponed
+	}
+	if err := f.workspace.checkCapable(f.plan); err != nil {
+		return err
 	}
 	extend, err := f.extendable(ctx, w.OriginNs)
 	if extend {
@@ -139,7 +150,7 @@ func (f *finisher) extendable(ctx context.Context, originNs int64) (bool, error)
 
 // damaged reports whether a late upload has replaced the listed file, on a store without conditional writes.
 func (f *finisher) damaged(ctx context.Context, originNs int64) (bool, error) {
-	versions, err := f.output.Versions(ctx, nodeTag(f.env.cluster.Self()))
+	versions, err := f.output.Versions(ctx, work.Tag(f.env.cluster.Self()))
 	for _, v := range versions {
 		if v.OriginNs != originNs || err != nil {
 			continue
@@ -171,9 +182,6 @@ func (f *finisher) concludePart() error {
 // salvageSet performs an action on the chunks of one of a recording's files.
 func (s *salvager) salvageSet(ctx context.Context, set chunkSet, action salvageAction) (done bool, err error) {
 	p, err := s.workspace.plan(set.info)
-	if err == nil && action == settle {
-		err = s.workspace.checkCapable(p)
-	}
 	if err != nil || !p.File || action == share && p.S3 == nil {
 		return true, err
 	}

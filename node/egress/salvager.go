@@ -5,8 +5,6 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -129,8 +127,8 @@ func (s *salvager) scan(ctx context.Context) {
 
 // examine returns the named set, and what this node should do with it now.
 func (s *salvager) examine(name string) (set chunkSet, _ salvageAction) {
-	id, number, _ := strings.Cut(name, ".")
-	set.file, _ = strconv.Atoi(number) // 0 for the first file, which has no suffix
+	id, file := parseChunkSetName(name)
+	set.file = file
 	set.rec, set.info = s.registry.getWithCredentials(id)
 	if set.info == nil || !s.topology.mayProcess(set.rec, set.info, s.cluster.Self()) {
 		return set, keep

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"time"
 
+	"maille/node/blob"
 	"maille/node/cluster"
 	"maille/node/egress/compose"
 	"maille/node/egress/storage"
@@ -61,7 +62,7 @@ var (
 )
 
 // New returns a Service and registers its API methods, cluster methods and event handlers.
-func New(d feature.Deps) (*Service, error) {
+func New(d feature.Deps, blobs *blob.Service, archive Archive) (*Service, error) {
 	e := &env{deps: d, cluster: d.Cluster, log: d.Log, unit: d.Faults.Unit(fault.Recording, nil)}
 	w, err := newWorkspace(e)
 	if err != nil {
@@ -70,6 +71,7 @@ func New(d feature.Deps) (*Service, error) {
 	e.ctx, e.cancel = context.WithCancel(context.Background())
 	e.watching, e.unwatch = context.WithCancel(e.ctx)
 	s := assemble(e, w)
+	w.archive, w.chunks = archive, s.openChunks(blobs)
 	s.registry.commands.Watch(s.runner.onCommand)
 	s.registry.recordings.Watch(s.onRecordingChanged)
 	for _, label := range []string{activeLabel, finalLabel, finisherLabel(d.Cluster.Self())} {
@@ -77,7 +79,7 @@ func New(d feature.Deps) (*Service, error) {
 			s.onRecordingChanged(row.ID)
 		}
 	}
-	d.Cluster.OnChange(s.watcher.suspect)
+	d.Cluster.OnChange(s.watcher.Suspect)
 	d.Cluster.OnChange(s.salvager.onNodeChange)
 	beginMethod.Serve(d.Cluster, s.admission.begin)
 	getMethod.Serve(d.Cluster, s.arbiter.answerGet)
@@ -112,11 +114,10 @@ func assemble(e *env, w *workspace) *Service {
 		env: e, topology: s.topology, registry: s.registry, runner: s.runner, quotas: s.quotas, dispatcher: s.dispatcher,
 		starting: make(map[string]bool),
 	}
-	s.successor = &successor{env: e, topology: s.topology, registry: s.registry, workspace: s.workspace, runner: s.runner}
-	s.watcher = &watcher{
-		env: e, topology: s.topology, registry: s.registry, runner: s.runner, arbiter: s.arbiter, successor: s.successor,
-		recheck: make(chan struct{}, 1), suspects: make(map[string]bool),
+	s.successor = &successor{
+		env: e, topology: s.topology, registry: s.registry, workspace: s.workspace, runner: s.runner, arbiter: s.arbiter,
 	}
+	s.watcher = s.successor.newWatcher()
 	s.salvager = &salvager{
 		env: e, topology: s.topology, registry: s.registry, workspace: s.workspace, runner: s.runner,
 		arbiter: s.arbiter, changed: time.Now(),
@@ -135,7 +136,7 @@ func (s *Service) Start() {
 		s.runner.spawn(func() { _ = ffmpeg.Require(s.watching, compose.Components()) })
 	}
 	s.deps.Faults.Loop(s.watching, &s.runner.wg, "automatic recordings", func() { s.autoStarter.run(s.watching) })
-	s.deps.Faults.Loop(s.watching, &s.runner.wg, "recording takeover", func() { s.watcher.run(s.watching) })
+	s.deps.Faults.Loop(s.watching, &s.runner.wg, "recording takeover", func() { s.watcher.Run(s.watching) })
 	s.deps.Faults.Loop(s.watching, &s.runner.wg, "recording salvage", func() { s.salvager.run(s.watching) })
 	s.deps.Faults.Loop(s.watching, &s.runner.wg, "recording purge", func() { s.purger.run(s.watching) })
 }
@@ -168,7 +169,7 @@ func (s *Service) onRecordingChanged(id string) {
 	if j := s.runner.job(id); j != nil {
 		signal(j.recordChanged)
 	} else if !ended(info) {
-		s.watcher.suspect(rec.Node)
+		s.watcher.Suspect(rec.Node)
 	}
 }
 

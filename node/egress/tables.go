@@ -31,8 +31,7 @@ type tables struct {
 	commands   *store.Table[*meshpb.RecordingOrder] // by egress ID
 	// separateFiles holds the files that the recording's record does not, by egress ID and version.
 	separateFiles *store.Table[*meshpb.RecordingFile]
-	// lateFiles completes the entries of a record's file_results, by lateFileID. v1.3.0 and earlier only read this
-	// table.
+	// lateFiles completes the entries of a record's file_results, by lateFileID.
 	lateFiles *store.Table[*livekit.FileInfo]
 	leftovers *store.Table[*meshpb.Recording] // ended recordings with leftover chunks, by egress ID
 	attempts  *store.Table[*meshpb.Recording] // takeovers and salvages in progress, by egress ID and node

@@ -11,6 +11,7 @@ import (
 
 	"maille/bench/encoded"
 	"maille/bench/fasttest"
+	"maille/node/work"
 	"maille/proto/livekit"
 )
 
@@ -105,10 +106,10 @@ func TestLaggingNodeDoesNotEndRecording(t *testing.T) {
 			t.Fatalf("paris did not take over %v", got)
 		}
 		// If the room is never replicated because the Raft state was lost, brest finishes the file after
-		// replicationTimeout.
+		// work.ReplicationTimeout.
 		time.Sleep(healthyInterval) // or the second crash would fail the recording
 		m.fail("paris")
-		time.Sleep(replicationTimeout + 20*time.Second)
+		time.Sleep(work.ReplicationTimeout + 20*time.Second)
 		if got := m.get("brest", id); got.Status != livekit.EgressStatus_EGRESS_COMPLETE {
 			t.Errorf("recording of an unknown room: %v", got)
 		}

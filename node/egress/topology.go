@@ -17,8 +17,8 @@ type topology struct{ *env }
 func (t *topology) room(name string) *meshpb.Room { return t.deps.Raft.State().Room(name) }
 
 // regionsOf returns the regions in which a recording's media may be processed, or nil if there is no limit. inferred is
-// true if the room has closed and the record names no regions. A release before v0.3.0 may have written that record, so
-// the result then comes from room_regions.
+// true if the room has closed and the record names no regions. The oldest stored records never do, so the result
+// then comes from room_regions.
 func (t *topology) regionsOf(rec *meshpb.Recording, info *livekit.EgressInfo) (regions []string, inferred bool) {
 	if room := t.room(info.RoomName); room != nil && room.Epoch == rec.RoomEpoch {
 		return room.Settings.GetAllowedRegions(), false
@@ -96,10 +96,10 @@ func (t *topology) lastAlive(rec *meshpb.Recording, ifAlive time.Time) time.Time
 	if h := t.cluster.Health(rec.Node); !h.Alive() {
 		ifAlive = h.DownSince
 	}
-	return latest(t.clockOf(rec).at(ifAlive), written)
+	return slices.MaxFunc([]time.Time{t.clockOf(rec).At(ifAlive), written}, time.Time.Compare)
 }
 
 // lost reports whether a recording's node has been down for longer than the chunk retention period.
 func (t *topology) lost(rec *meshpb.Recording) bool {
-	return t.clockOf(rec).now().Sub(t.lastAlive(rec, time.Now())) > chunkRetention
+	return t.clockOf(rec).Now().Sub(t.lastAlive(rec, time.Now())) > chunkRetention
 }

@@ -78,14 +78,10 @@ func TestPartsAreDeletedOncePermitted(t *testing.T) {
 // A failed deletion keeps the credentials that its retry needs.
 func TestFailedDiscardIsRetried(t *testing.T) {
 	inMesh(t, func(m *virtual) {
-		var deleted atomic.Bool
-		for _, n := range m.all {
-			n.service.DiscardIf(func(string, string) bool { return deleted.Load() })
-		}
-		refuses := m.refusing(func(r *http.Request) bool { return deleted.Load() && r.Method == http.MethodDelete })
+		refuses := m.refusing(func(r *http.Request) bool { return m.deleted.Load() && r.Method == http.MethodDelete })
 		id := m.record("lyon", "ann", "1", m.upload)
 		m.speak("ann", speech(6*time.Second))
-		deleted.Store(true)
+		m.deleted.Store(true)
 		m.stop("paris", id)
 		time.Sleep(10 * time.Minute)
 		refuses.Store(false)

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/node/blob"
 	"maille/node/egress/compose"
 	"maille/node/egress/plan"
 	"maille/node/egress/storage"
@@ -29,12 +30,13 @@ type workspace struct {
 	// dir is the directory for recordings that are not uploaded to S3.
 	dir string
 	// defaultBucket is nil unless record.s3 is set.
-	defaultBucket   *storage.Default
-	onStored        func(StoredFile)                 // may be nil
-	deleted         func(room, egressID string) bool // may be nil
-	resumes         func(*livekit.EgressInfo) bool   // may be nil
-	continues       func(*livekit.EgressInfo) bool   // may be nil
-	pause           func(room string) time.Duration  // may be nil
+	defaultBucket *storage.Default
+	// chunks holds the chunks that go to no bucket.
+	chunks          *blob.Space
+	archive         Archive
+	resumes         func(*livekit.EgressInfo) bool  // may be nil
+	continues       func(*livekit.EgressInfo) bool  // may be nil
+	pause           func(room string) time.Duration // may be nil
 	skipComposition bool
 	checkSpace      func(dir string) error
 	// converting is a semaphore that limits concurrent conversions.

@@ -31,7 +31,7 @@ func TestUnindexedFilesAreListedAndExpire(t *testing.T) {
 			f.Fatalf("listed %v", listed)
 		}
 		f.read("lyon", draft("room", "a"), codes.OK)
-		f.stores(5)
+		f.stores(2 + 3*f.copies())
 
 		f.nodes["paris"].AddRecording(stored("room", "EG_late", "scope/meetings/room/"+recordingFile, 4))
 		if listed := f.nodes["paris"].List("room"); len(listed) != 3 {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"maille/node/cluster"
@@ -26,37 +25,12 @@ const (
 // is below firstSweepDelay, so that a node's first sweep includes the bucket even if a peer is down.
 var sweepChore = cluster.Chore{Delay: 5 * time.Second}
 
-// changedRooms holds the keys of the rooms that need a sweep before the next one of the whole index.
-type changedRooms struct {
-	wake chan struct{} // capacity 1
-
-	mu   sync.Mutex // guards keys
-	keys map[string]bool
-}
-
-// add takes any key that starts with a roomKey.
-func (c *changedRooms) add(key string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.keys == nil {
-		c.keys = make(map[string]bool)
-	}
-	c.keys[key[:min(len(key), roomKeySize)]] = true
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
-}
-
-func (c *changedRooms) take() (keys map[string]bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	keys, c.keys = c.keys, nil
-	return keys
-}
-
 func (s *Service) onChange(key string) {
-	if f, ok := s.index.Get(key); ok && (s.gone(f) || s.index.CountUnder(markKey(f)) > 1) {
+	f, ok := s.index.Get(key)
+	if f.GetNode() != "" || !ok {
+		s.copier.changed.add(key)
+	}
+	if ok && (s.gone(f) || s.index.CountUnder(markKey(f)) > 1) {
 		s.changed.add(key)
 	}
 }
@@ -79,9 +53,11 @@ func (s *Service) expire() {
 				s.sweep(s.index.List(""))
 			}
 		case <-s.changed.wake:
-			for room := range s.changed.take() {
+			rooms := s.changed.peek()
+			for room := range rooms {
 				s.sweep(s.index.List(room))
 			}
+			s.changed.done(rooms)
 		case <-timer.C:
 			s.trouble.scan.Store(s.scan())
 			rows := s.index.List("")
@@ -130,7 +106,7 @@ func (s *Service) sweep(rows []store.Row[*filespb.File]) (complete bool) {
 func (s *Service) sweepEntry(row store.Row[*filespb.File], named, atPath *filespb.File) error {
 	f := row.Value
 	gone := s.gone(f)
-	if f.State == filespb.State_DELETED && !f.Protected && !s.buried(f) { // v1.3.0 writes no tombstone
+	if f.State == filespb.State_DELETED && !f.Protected && !s.buried(f) { // v1.3.0 stored no tombstone
 		s.buryItem(f, f.WrittenNs)
 	}
 	switch {

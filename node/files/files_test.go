@@ -18,11 +18,13 @@ import (
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
+	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/goleak"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"maille/bench/sim"
+	"maille/node/blob"
 	"maille/node/cluster/clustertest"
 	"maille/node/config"
 	"maille/node/egress"
@@ -106,9 +108,11 @@ func (f *fixture) startBucket() {
 
 func (f *fixture) start(name string) {
 	n := f.net.Add(name)
+	n.Region = name
 	f.starts++
 	d := feature.Deps{
-		Log: slog.New(slog.DiscardHandler), Cluster: n.Cluster, Store: storetest.Open(f.T, n, f.dir), Problems: func(func() []*adminpb.Problem) {},
+		Log: slog.New(slog.DiscardHandler), Cluster: n.Cluster, Raft: n, Store: storetest.Open(f.T, n, f.dir),
+		Problems: func(func() []*adminpb.Problem) {}, Metrics: func(...prometheus.Collector) {},
 		Net: f.sim.Host(fmt.Sprint(name, f.starts), "eu", fmt.Sprint("10.0.1.", f.starts)),
 	}
 	d.Config.Region, d.Config.Record.Dir = name, filepath.Join(f.dir, name)
@@ -121,7 +125,7 @@ func (f *fixture) start(name string) {
 		d.Config.Record.S3 = config.S3{Bucket: "meetings", Prefix: "all", Endpoint: "http://10.0.0.1:9000", Region: "eu", AccessKey: "key", Secret: "secret"}
 		d.Config.Record.S3.Encryption = config.SSES3
 	}
-	s, err := New(d)
+	s, err := New(d, blob.New(d, nil))
 	f.must(err)
 	s.Manage(Manager{
 		Retention: func(room string) time.Duration {
@@ -165,6 +169,14 @@ func (f *fixture) read(node string, d Draft, want codes.Code) string {
 	return string(data)
 }
 
+// copies is how often each of a meeting's files is stored.
+func (f *fixture) copies() int {
+	if f.storage == "disk" {
+		return 2
+	}
+	return 1
+}
+
 // stores checks the number of files on all disks and of versions in the bucket.
 func (f *fixture) stores(want int) {
 	f.Helper()
@@ -202,12 +214,8 @@ func TestReadThroughAnyNode(t *testing.T) {
 		f.read("lyon", draft("other", "a"), codes.NotFound)
 
 		f.kill["paris"]()
-		want := codes.OK
-		if f.storage == "disk" {
-			want = codes.Unavailable
-		}
-		if f.read("nice", d, want); status.Code(f.nodes["nice"].Probe(f.Context(), file)) != want {
-			f.Error("Probe disagrees with Read")
+		if f.read("nice", d, codes.OK) != string(data) || f.nodes["nice"].Probe(f.Context(), file) != nil {
+			f.Error("the file went with its node")
 		}
 	})
 }
@@ -227,9 +235,9 @@ func TestRegionLimitCoversBothDirections(t *testing.T) {
 		run(t, storages[:1], func(f *fixture) {
 			limited, free := draft("room", "a"), draft("room", "b")
 			limited.Regions = []string{"paris", "lyon"}
+			f.net.Detour(direction[0], direction[1], "nice")
 			f.write("paris", limited, []byte("text"))
 			f.write("paris", free, []byte("text"))
-			f.net.Detour(direction[0], direction[1], "nice")
 			f.read("lyon", free, codes.OK)
 			f.read("lyon", limited, codes.Unavailable)
 		})
@@ -244,7 +252,7 @@ func TestRetention(t *testing.T) {
 		f.must(f.nodes["nice"].Delete("room", Item(f.write("paris", deleted, []byte("text")))))
 		f.read("nice", deleted, codes.NotFound)
 		time.Sleep(time.Second)
-		f.stores(2)
+		f.stores(1 + f.copies())
 
 		time.Sleep(retention - time.Minute)
 		f.read("lyon", expiring, codes.OK)

@@ -170,6 +170,9 @@ func compareBools(a, b bool) int {
 // preferred reports whether to read a instead of b, which is a copy of the same file.
 func (s *Service) preferred(a, b *filespb.File) bool {
 	order := compareVersions(a, b)
+	if a.Kind == filespb.Kind_RECORDING { // a lesser version was built because the other is out of reach
+		order = cmp.Or(compareBools(s.Stranded(b), s.Stranded(a)), order)
+	}
 	if order == 0 {
 		order = cmp.Or(compareBools(s.Stranded(b), s.Stranded(a)), compareBools(a.Protected, b.Protected))
 	}
@@ -178,7 +181,7 @@ func (s *Service) preferred(a, b *filespb.File) bool {
 
 // latest returns the preferred copy of each file. It relies on the order of keys, in which the copies are adjacent.
 func (s *Service) latest(rows []store.Row[*filespb.File]) (out []*filespb.File) {
-	// One path can be listed under several names: by a scan, by v1.3.0, and by this release.
+	// One path can be listed under several names: by a scan, by v1.3.0, and by its writer.
 	best := make(map[string]*filespb.File)
 	var live []*filespb.File
 	for _, row := range rows {

@@ -71,7 +71,6 @@ func (s *Service) restore(f *filespb.File) {
 		return
 	}
 	if s.endsWith(ctx, plain, want) {
-		s.listPlain(f)
 		return
 	}
 	if !pause.For(ctx, indexingDelay) { // the other content may be a later version whose entry has yet to arrive
@@ -88,21 +87,7 @@ func (s *Service) restore(f *filespb.File) {
 		s.deps.Log.Warn("cannot restore a file that an outdated version has replaced", "path", plain.Path, "err", err)
 		return
 	}
-	s.listPlain(f)
 	s.deps.Log.Info("restored a file that an outdated version had replaced", "room", f.Room, "path", plain.Path)
-}
-
-// listPlain updates the entry of the plain name after a handover. v1.3.0 reads a node's files through that entry.
-func (s *Service) listPlain(f *filespb.File) {
-	if f.Node == s.deps.Cluster.Self() && !s.hasPlainEntry(f) && s.manager.Retention(f.Room) > 0 {
-		_ = s.put(plainCopy(f)) // the next sweep retries
-	}
-}
-
-// hasPlainEntry reports whether the plain name of a protected copy is listed with at least the same version.
-func (s *Service) hasPlainEntry(f *filespb.File) bool {
-	plain, ok := s.index.Get(keyOf(plainCopy(f)))
-	return ok && plain.WrittenNs >= f.WrittenNs
 }
 
 // endsWith reports whether the content at f's path has f's size and the given end.

@@ -49,7 +49,7 @@ func TestOutdatedWriterReplacesNothing(t *testing.T) {
 	})
 }
 
-// v1.3.0 writes an edit under the plain name only, and lists it a moment later.
+// A node writes the content of a document a moment before it lists it.
 func TestRestoreSparesAWriteThatIsNotListedYet(t *testing.T) {
 	run(t, storages[1:3], func(f *fixture) {
 		d, s := draft("room", Edited.Of("a")), f.nodes["paris"]
@@ -69,7 +69,7 @@ func TestRestoreSparesAWriteThatIsNotListedYet(t *testing.T) {
 	})
 }
 
-func TestHandoverKeepsAFileProtected(t *testing.T) {
+func TestCopyKeepsAFileProtected(t *testing.T) {
 	run(t, storages[:2], func(f *fixture) {
 		d := draft("room", Edited.Of("a"))
 		f.write("paris", d, []byte("text"))
@@ -112,15 +112,16 @@ func TestProtectedCopyFollowsAnApplicationsDeletion(t *testing.T) {
 }
 
 // The recipient has an unlisted file with the same name and size, as if the two nodes shared their directory.
-func TestHandoverComparesTheContent(t *testing.T) {
+func TestCopyComparesTheContent(t *testing.T) {
 	run(t, storages[:1], func(f *fixture) {
 		d := draft("room", "a")
 		f.kill["nice"]()
+		lyon := f.nodes["lyon"]
+		f.must(lyon.withVolume(lyon.describe(d), func(v volume) error {
+			_, err := v.Write(f.Context(), "scope/meetings/room/a-minutes.md", []byte("other"))
+			return err
+		}))
 		f.write("paris", d, []byte("first"))
-		later := f.write("lyon", d, []byte("other"))
-		f.nodes["lyon"].index.Delete(keyOf(later))
-		time.Sleep(time.Second)
-		f.nodes["paris"].Drain(f.Context(), 0)
 		f.kill["paris"]()
 		if got := f.read("lyon", d, codes.OK); got != "first" {
 			f.Errorf("the copy is %q", got)

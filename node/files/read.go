@@ -5,13 +5,13 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"slices"
 	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/node/blob"
 	"maille/node/cluster"
 	filespb "maille/proto/files"
 )
@@ -30,7 +30,7 @@ const readMethod cluster.Method[*filespb.ReadRequest, *filespb.ReadResponse] = "
 
 // InRegion reports whether the content of a file may pass through this node.
 func (s *Service) InRegion(f *filespb.File) bool {
-	return len(f.Regions) == 0 || slices.Contains(f.Regions, s.deps.Config.Region)
+	return blob.Within(f.Regions, s.deps.Config.Region)
 }
 
 func regionError(f *filespb.File) error {
@@ -43,11 +43,11 @@ func (s *Service) Stranded(f *filespb.File) bool {
 	return f.Node != "" && !s.deps.Cluster.Health(f.Node).Alive()
 }
 
-// Probe returns NotFound if a file is missing from its storage, and Unavailable if that storage is down. It reads the last
-// byte, which an older and shorter copy lacks.
+// Probe returns NotFound if all copies of a file are missing from their storage, and Unavailable if some of that storage
+// is down. It reads the last byte, which an older and shorter copy lacks.
 func (s *Service) Probe(ctx context.Context, f *filespb.File) (err error) {
 	if f.Size > 0 {
-		_, err = s.readBlock(ctx, f, f.Size-1, 1)
+		_, err = s.readBlock(ctx, f, f.Size-1, 1, false)
 	}
 	return err
 }
@@ -55,6 +55,11 @@ func (s *Service) Probe(ctx context.Context, f *filespb.File) (err error) {
 // Open checks that a file is readable, and returns its content. The reader works until ctx is done, and is not safe
 // for concurrent use.
 func (s *Service) Open(ctx context.Context, f *filespb.File) (io.ReadSeeker, error) {
+	return s.open(ctx, f, false)
+}
+
+// open is like Open. With paced, other nodes send only as much as the media leaves room for.
+func (s *Service) open(ctx context.Context, f *filespb.File, paced bool) (io.ReadSeeker, error) {
 	if f.State != filespb.State_READY {
 		return nil, errNotFound
 	}
@@ -64,8 +69,12 @@ func (s *Service) Open(ctx context.Context, f *filespb.File) (io.ReadSeeker, err
 	if err := s.Probe(ctx, f); err != nil {
 		return nil, err
 	}
+	size := int64(blockSize)
+	if paced {
+		size = blob.SegmentSize
+	}
 	return io.NewSectionReader(&blockReader{fetch: func(offset int64) ([]byte, error) {
-		return s.readBlock(ctx, f, offset, min(blockSize, f.Size-offset))
+		return s.readBlock(ctx, f, offset, min(size, f.Size-offset), paced)
 	}}, 0, f.Size), nil
 }
 
@@ -112,7 +121,26 @@ func (r *blockReader) ReadAt(p []byte, offset int64) (n int, err error) {
 	return n, nil
 }
 
-func (s *Service) readBlock(ctx context.Context, f *filespb.File, offset, length int64) ([]byte, error) {
+// readBlock tries each copy of a file.
+func (s *Service) readBlock(ctx context.Context, f *filespb.File, offset, length int64, paced bool) ([]byte, error) {
+	q, failure := &filespb.ReadRequest{Offset: offset, Length: length}, errNotFound
+	if paced {
+		q.Copier, q.WrittenNs = s.deps.Cluster.Self(), f.WrittenNs
+	}
+	for _, c := range s.copiesOf(f) {
+		data, err := s.readCopy(ctx, c, q)
+		if err == nil {
+			return data, nil
+		}
+		if status.Code(err) != codes.NotFound {
+			failure = err
+		}
+	}
+	return nil, failure
+}
+
+func (s *Service) readCopy(ctx context.Context, f *filespb.File, q *filespb.ReadRequest) ([]byte, error) {
+	offset, length := q.Offset, q.Length
 	ctx, cancel := context.WithTimeout(ctx, blockTimeout)
 	defer cancel()
 	if f.Node == "" || f.Node == s.deps.Cluster.Self() {
@@ -123,7 +151,8 @@ func (s *Service) readBlock(ctx context.Context, f *filespb.File, offset, length
 			return data, nil
 		}
 	} else if s.deps.Cluster.Admit(f.Node, f.Regions) {
-		answer, err := readMethod.Call(ctx, s.deps.Cluster, f.Node, cluster.Scope{}, &filespb.ReadRequest{Key: keyOf(f), Offset: offset, Length: length})
+		q.Key = keyOf(f)
+		answer, err := readMethod.Call(ctx, s.deps.Cluster, f.Node, cluster.Scope{}, q)
 		if status.Code(err) == codes.NotFound || err == nil && int64(len(answer.Data)) == length {
 			return answer.GetData(), err
 		}
@@ -152,7 +181,13 @@ func (s *Service) answerRead(ctx context.Context, _ cluster.Scope, q *filespb.Re
 	if q.Offset < 0 || q.Length <= 0 || q.Length > blockSize {
 		return nil, status.Error(codes.InvalidArgument, "invalid range")
 	}
+	if q.Copier != "" && q.WrittenNs != f.WrittenNs { // the copy would mix two versions
+		return nil, status.Error(codes.Aborted, "the file has been replaced")
+	}
 	data, err := s.readVolume(ctx, f, q.Offset, q.Length)
+	if err == nil && q.Copier != "" {
+		err = s.blobs.Pace(ctx, q.Copier, len(data))
+	}
 	if !s.deps.Cluster.AdmitAnswer(ctx, f.Regions) {
 		return nil, cluster.ErrOutsideRegions
 	}

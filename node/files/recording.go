@@ -40,8 +40,8 @@ func Timeline(f *filespb.File) timeline.File {
 	return t
 }
 
-// compareSamples ranks two reports of a file as the storage does. It returns 0 for documents, and for a report of
-// v1.3.0, which replaces whatever is stored.
+// compareSamples ranks two reports of a file as the storage does. It returns 0 for documents, and for an entry of
+// v1.3.0, which has no count.
 func compareSamples(a, b *filespb.File) int {
 	if a.Part == nil || b.Part == nil {
 		return 0
@@ -63,11 +63,10 @@ func partOf(file egress.StoredFile) *filespb.Part {
 	return p
 }
 
-// AddRecording indexes a recording that this node has just written to the default storage, if it is in the Dir of a
-// managed room. Any other recording belongs to the backend that chose its path.
+// AddRecording implements egress.Archive.
 func (s *Service) AddRecording(file egress.StoredFile) {
 	room, info := file.Room, file.Info
-	if s.manager.Retention(room) == 0 || path.Dir(info.Filename) != s.scopedDir(room) {
+	if !s.Keeps(room, info.Filename) {
 		return
 	}
 	f := s.describe(Draft{

@@ -42,25 +42,6 @@ func TestReportWithTheMostSamplesApplies(t *testing.T) {
 	})
 }
 
-// v1.3.0 replaces a file whatever it holds, and reports no samples.
-func TestLaterReportOfTheLastReleaseApplies(t *testing.T) {
-	run(t, storages[1:3], func(f *fixture) {
-		s := f.nodes["lyon"]
-		f.record("paris", recordingFile, "a", time.Minute, 3000)
-		old := s.describe(Draft{Room: "room", Group: "EG_1_start", Extension: "mp4"})
-		old.Path = s.List("room")[0].Path
-		f.must(s.put(old))
-		time.Sleep(time.Second)
-		if listed := s.List("room"); len(listed) != 1 || listed[0].Group != old.Group {
-			f.Errorf("listed %v", listed)
-		}
-		f.record("nice", recordingFile, "b", time.Second, 4000)
-		if listed := s.List("room"); len(listed) != 1 || listed[0].Part == nil {
-			f.Errorf("listed %v", listed)
-		}
-	})
-}
-
 func TestDeletedRecordingDoesNotReturn(t *testing.T) {
 	run(t, storages[:3], func(f *fixture) {
 		s := f.nodes["lyon"]
@@ -74,7 +55,7 @@ func TestDeletedRecordingDoesNotReturn(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 			f.record("paris", path.Base(file.Path), "again", time.Hour, 2)
-			f.stores(1 - i)
+			f.stores((1 - i) * f.copies())
 			if len(s.List("room")) != 1-i {
 				f.Errorf("listed %v", s.List("room"))
 			}

@@ -58,7 +58,7 @@ func (s *Service) lineage(f *filespb.File) *filespb.Lineage {
 	return &filespb.Lineage{VersionsNs: versions[max(len(versions)-lineageLimit, 0):]}
 }
 
-// replaces reports whether the writer of a knew b. v1.3.0 stores no lineage, and is presumed to know all earlier ones.
+// replaces reports whether the writer of a knew b. v1.3.0 stored no lineage, and is presumed to have known all earlier ones.
 func replaces(a, b *filespb.File) bool {
 	if a.Lineage == nil {
 		return a.Path != "" && !a.Adopted && Item(a) == Item(b) && a.WrittenNs > b.WrittenNs

@@ -3,8 +3,9 @@
 // The content is in the default storage of recordings, which is the bucket record.s3 or else the record.dir of the node
 // that produced it. A replicated index (index.go) says where, so any node in a file's regions can read it (read.go). An
 // entry stays in the index until its content has been removed (expire.go), so a deletion also reaches a node that was
-// down at the time. A draining node copies its files to other nodes (handover.go). Files that the index lacks, as after
-// a restore, are added to it (adopt.go). Only that needs a quorum.
+// down at the time. A meeting's file on a disk gets a copy on a second node (copies.go, fetch.go), and what it was made
+// from is kept until then (safe.go). Files that the index lacks, as after a restore, are added to it (adopt.go). Only
+// that needs a quorum.
 //
 // # Outside effects
 //
@@ -15,7 +16,7 @@
 //     is reconciled with that copy.
 //   - A host's edit is reconciled: of two concurrent edits, the earlier becomes a document of its own (revise.go).
 //   - Listing a recording is idempotent, and the report with the most samples applies (recording.go).
-//   - A handover and an adoption are idempotent. Neither replaces content, or outranks the entry of a file's writer.
+//   - A copy and an adoption are idempotent. Neither replaces content, or outranks the entry of a file's writer.
 //   - Removal is idempotent and reconciled: a tombstone hides whatever is stored later, and has it removed
 //     (tombstone.go).
 package files
@@ -29,6 +30,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"maille/node/blob"
 	"maille/node/egress/storage"
 	"maille/node/feature"
 	"maille/node/limits/destination"
@@ -41,6 +43,7 @@ import (
 // Service is one node's access to the files. It is safe for concurrent use. Errors are gRPC status errors.
 type Service struct {
 	deps       feature.Deps
+	blobs      *blob.Service
 	index      *store.Table[*filespb.File]
 	tombstones *store.Table[*filespb.Tombstone]
 	manager    Manager
@@ -55,18 +58,20 @@ type Service struct {
 	changed changedRooms
 
 	draining atomic.Bool
-	uncopied atomic.Int32 // see Uncopied
+	copier   copier
 	trouble  trouble
 }
 
 // New returns a Service. It touches neither the disk nor the bucket.
-func New(d feature.Deps) (*Service, error) {
+func New(d feature.Deps, blobs *blob.Service) (*Service, error) {
 	unit := d.Faults.Unit(fault.Service, nil)
 	bucket, err := storage.NewDefault(d.Config.Record.S3, destination.InUnit(unit, d.Net.DialContext), d.Log)
 	if err != nil {
 		return nil, err
 	}
-	s := &Service{deps: d, index: openIndex(d.Store), changed: changedRooms{wake: make(chan struct{}, 1)}}
+	s := &Service{deps: d, blobs: blobs, index: openIndex(d.Store), changed: newChangedRooms()}
+	s.copier = copier{changed: newChangedRooms(), tasks: tasks{rooms: make(map[string]roomTasks)}}
+	s.copier.stale.Add(1)
 	s.tombstones = store.NewTable[*filespb.Tombstone](d.Store, tombstoneKind, nil)
 	s.manager = Manager{Retention: func(string) time.Duration { return 0 }, CatchUp: func(context.Context) bool { return false }}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
@@ -85,6 +90,7 @@ func New(d feature.Deps) (*Service, error) {
 	readMethod.Serve(d.Cluster, s.answerRead)
 	copyMethod.Serve(d.Cluster, s.answerCopy)
 	d.Problems(s.problems)
+	blobs.Track("meeting files", s.backlog)
 	return s, nil
 }
 
@@ -107,11 +113,14 @@ func (s *Service) Manage(m Manager) { s.manager = m }
 func (s *Service) OnRetry(fn func(ctx context.Context, room, group string) error) { s.retry = fn }
 
 // Start implements feature.Starter.
-func (s *Service) Start() { s.deps.Faults.Loop(s.ctx, &s.wg, "file expiry", s.expire) }
+func (s *Service) Start() {
+	s.deps.Faults.Loop(s.ctx, &s.wg, "file expiry", s.expire)
+	s.deps.Faults.Loop(s.ctx, &s.wg, "file copies", s.keepCopies)
+}
 
 // Close implements feature.Feature.
 func (s *Service) Close() error {
-	s.handOverLast()
+	s.copyLast()
 	s.cancel()
 	s.wg.Wait()
 	if b := s.opened.Load(); b != nil {

@@ -19,6 +19,7 @@ import (
 	"maille/mesh"
 	"maille/node/api"
 	"maille/node/auth"
+	"maille/node/blob"
 	"maille/node/cluster/clustertest"
 	"maille/node/config"
 	"maille/node/feature"
@@ -73,7 +74,7 @@ func start(t *testing.T, node *clustertest.Node, cfg config.Config) *fixture {
 		Verify:   func(token string) (*auth.Claims, error) { return f.verify(token) },
 		Problems: func(func() []*adminpb.Problem) {}, Metrics: func(...prometheus.Collector) {},
 	}
-	stored, err := files.New(d)
+	stored, err := files.New(d, blob.New(d, nil))
 	if err != nil {
 		t.Fatal(err)
 	}

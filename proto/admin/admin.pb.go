@@ -1941,6 +1941,7 @@ type NodeStatus struct {
 	SheddingCause string `protobuf:"bytes,27,opt,name=shedding_cause,json=sheddingCause,proto3" json:"shedding_cause,omitempty"` // cpu or bandwidth
 	CutOff        bool   `protobuf:"varint,28,opt,name=cut_off,json=cutOff,proto3" json:"cut_off,omitempty"`                     // the node is running, but cannot exchange media with most nodes
 	RaftError     string `protobuf:"bytes,29,opt,name=raft_error,json=raftError,proto3" json:"raft_error,omitempty"`             // why the node takes no part in Raft at the moment
+	Copying       uint32 `protobuf:"varint,30,opt,name=copying,proto3" json:"copying,omitempty"`                                 // recordings, transcripts, chats and files that the node is still copying to another
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2176,6 +2177,13 @@ func (x *NodeStatus) GetRaftError() string {
 		return x.RaftError
 	}
 	return ""
+}
+
+func (x *NodeStatus) GetCopying() uint32 {
+	if x != nil {
+		return x.Copying
+	}
+	return 0
 }
 
 type RoomStatus struct {
@@ -3378,7 +3386,7 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
 	"\x04next\x18\x04 \x01(\tR\x04next\x12\x12\n" +
 	"\x04kind\x18\x05 \x01(\tR\x04kind\x12\x12\n" +
-	"\x04link\x18\x06 \x03(\tR\x04link\"\x97\a\n" +
+	"\x04link\x18\x06 \x03(\tR\x04link\"\xb1\a\n" +
 	"\n" +
 	"NodeStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
@@ -3414,7 +3422,8 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\x0eshedding_cause\x18\x1b \x01(\tR\rsheddingCause\x12\x17\n" +
 	"\acut_off\x18\x1c \x01(\bR\x06cutOff\x12\x1d\n" +
 	"\n" +
-	"raft_error\x18\x1d \x01(\tR\traftError\x1a;\n" +
+	"raft_error\x18\x1d \x01(\tR\traftError\x12\x18\n" +
+	"\acopying\x18\x1e \x01(\rR\acopying\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x87\x02\n" +

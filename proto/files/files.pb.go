@@ -539,6 +539,8 @@ type ReadRequest struct {
 	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"` // of the index entry
 	Offset        int64                  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
 	Length        int64                  `protobuf:"varint,3,opt,name=length,proto3" json:"length,omitempty"`
+	Copier        string                 `protobuf:"bytes,4,opt,name=copier,proto3" json:"copier,omitempty"`                         // the calling node, if it makes a copy, which can wait for the media
+	WrittenNs     int64                  `protobuf:"varint,5,opt,name=written_ns,json=writtenNs,proto3" json:"written_ns,omitempty"` // of the version that a copier is reading
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -594,6 +596,20 @@ func (x *ReadRequest) GetLength() int64 {
 	return 0
 }
 
+func (x *ReadRequest) GetCopier() string {
+	if x != nil {
+		return x.Copier
+	}
+	return ""
+}
+
+func (x *ReadRequest) GetWrittenNs() int64 {
+	if x != nil {
+		return x.WrittenNs
+	}
+	return 0
+}
+
 type ReadResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Data          []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
@@ -638,7 +654,7 @@ func (x *ReadResponse) GetData() []byte {
 	return nil
 }
 
-// Asks a node to fetch a file from a draining node, and to keep a copy.
+// Asks a node to fetch a file from the calling node, and to keep a copy.
 type CopyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"` // of the index entry
@@ -765,11 +781,14 @@ const file_files_files_proto_rawDesc = "" +
 	"\tTombstone\x12\x1d\n" +
 	"\n" +
 	"through_ns\x18\x01 \x01(\x03R\tthroughNs\x12\x16\n" +
-	"\x06spared\x18\x02 \x03(\tR\x06spared\"O\n" +
+	"\x06spared\x18\x02 \x03(\tR\x06spared\"\x86\x01\n" +
 	"\vReadRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x16\n" +
-	"\x06length\x18\x03 \x01(\x03R\x06length\"\"\n" +
+	"\x06length\x18\x03 \x01(\x03R\x06length\x12\x16\n" +
+	"\x06copier\x18\x04 \x01(\tR\x06copier\x12\x1d\n" +
+	"\n" +
+	"written_ns\x18\x05 \x01(\x03R\twrittenNs\"\"\n" +
 	"\fReadResponse\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\"\x1f\n" +
 	"\vCopyRequest\x12\x10\n" +

@@ -57,7 +57,7 @@ type Recording struct {
 	// Unix time until which media was expected, if the recording's node failed before that. Otherwise 0.
 	ExpectedEndNs int64            `protobuf:"varint,20,opt,name=expected_end_ns,json=expectedEndNs,proto3" json:"expected_end_ns,omitempty"`
 	Files         []*RecordingFile `protobuf:"bytes,21,rep,name=files,proto3" json:"files,omitempty"` // those that were stored when the recording ended
-	// The nodes whose disks had chunks that the bucket accepts but lacked, when they last wrote this record. Unlike only_on,
+	// The nodes whose disks had chunks that the bucket or another node accepts but lacked, when they last wrote this record. Unlike only_on,
 	// this does not keep another node from continuing the file.
 	Lagging       []string `protobuf:"bytes,22,rep,name=lagging,proto3" json:"lagging,omitempty"`
 	FailedBuilds  uint32   `protobuf:"varint,23,opt,name=failed_builds,json=failedBuilds,proto3" json:"failed_builds,omitempty"` // attempts to store the file that have failed while their node kept running
@@ -273,6 +273,7 @@ type RecordingFile struct {
 	// Of two versions of a file, the one with more video frames and audio packets counts, and then the later revision.
 	Samples       int64  `protobuf:"varint,10,opt,name=samples,proto3" json:"samples,omitempty"`
 	Revision      uint32 `protobuf:"varint,11,opt,name=revision,proto3" json:"revision,omitempty"` // raised by a node that knowingly replaces the file
+	Node          string `protobuf:"bytes,12,opt,name=node,proto3" json:"node,omitempty"`          // whose disk has the file with the requested name; empty for a bucket, and in v1.4.0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -382,6 +383,13 @@ func (x *RecordingFile) GetRevision() uint32 {
 		return x.Revision
 	}
 	return 0
+}
+
+func (x *RecordingFile) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
 }
 
 // The latest command for the node that runs a recording. Any node can write it.
@@ -503,7 +511,7 @@ const file_mesh_record_proto_rawDesc = "" +
 	"\x0fexpected_end_ns\x18\x14 \x01(\x03R\rexpectedEndNs\x120\n" +
 	"\x05files\x18\x15 \x03(\v2\x1a.maille.mesh.RecordingFileR\x05files\x12\x18\n" +
 	"\alagging\x18\x16 \x03(\tR\alagging\x12#\n" +
-	"\rfailed_builds\x18\x17 \x01(\rR\ffailedBuilds\"\x99\x03\n" +
+	"\rfailed_builds\x18\x17 \x01(\rR\ffailedBuilds\"\xad\x03\n" +
 	"\rRecordingFile\x12\x1a\n" +
 	"\bfilename\x18\x01 \x01(\tR\bfilename\x12\x1a\n" +
 	"\blocation\x18\x02 \x01(\tR\blocation\x12\x12\n" +
@@ -518,7 +526,8 @@ const file_mesh_record_proto_rawDesc = "" +
 	"\x05extra\x18\t \x01(\bR\x05extra\x12\x18\n" +
 	"\asamples\x18\n" +
 	" \x01(\x03R\asamples\x12\x1a\n" +
-	"\brevision\x18\v \x01(\rR\brevision\x1a9\n" +
+	"\brevision\x18\v \x01(\rR\brevision\x12\x12\n" +
+	"\x04node\x18\f \x01(\tR\x04node\x1a9\n" +
 	"\vHeldNsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xaa\x01\n" +

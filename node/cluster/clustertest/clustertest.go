@@ -44,7 +44,9 @@ type Network struct {
 
 // Node is one instance of a node, from start to stop. It implements cluster.Log.
 type Node struct {
-	Name    string
+	Name string
+	// Region is empty unless it is set before Start.
+	Region  string
 	Cluster *cluster.Cluster
 	Faults  *fault.Monitor
 	net     *Network
@@ -214,7 +216,7 @@ func (t transport) Members() view.Snapshot {
 	for _, name := range names {
 		if name == t.Name || t.net.connected(t.Name, name) ||
 			slices.ContainsFunc(names, func(via string) bool { return t.net.connected(t.Name, via) && t.net.connected(via, name) }) {
-			v.Nodes = append(v.Nodes, view.Node{Name: name, Link: name + ":7883", State: view.Serving, LargeStore: true})
+			v.Nodes = append(v.Nodes, view.Node{Name: name, Region: t.net.nodes[name].Region, Link: name + ":7883", State: view.Serving, LargeStore: true})
 		}
 	}
 	return v

@@ -21,8 +21,6 @@ type Segments struct {
 	Stamped bool
 	// Writer returns the identity of this run of the recording. Its term can increase.
 	Writer func() Writer
-	// Requested is when the recording was requested. A playlist with older segments belongs to another recording.
-	Requested time.Time
 	// Before holds the last results that the previous node reported before a takeover.
 	Before []*livekit.SegmentsInfo
 }

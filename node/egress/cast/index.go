@@ -197,9 +197,6 @@ func (x *index) writeFull(ctx context.Context, self Writer, ended bool) error {
 // parse returns a stored playlist if it belongs to this recording, and not to an earlier one with the same file names.
 func (x *index) parse(data []byte, self Writer) (playlist, bool) {
 	p, ok := parsePlaylist(data)
-	if ok && p.writer == (Writer{}) { // a release before v0.3.0
-		return p, self.Term > 0 && len(p.segments) > 0 && p.segments[len(p.segments)-1].at.After(x.Requested)
-	}
 	return p, ok && p.writer.Egress == self.Egress
 }
 

@@ -80,7 +80,7 @@ func (d *disk) start(w func() Writer, before []*livekit.SegmentsInfo) *Cast {
 	c := New(Config{
 		Dir: d.t.TempDir(), Clock: origin.Add, Audio: true, Video: true, Log: discard,
 		Segments: &Segments{
-			Files: d, Prefix: "tv/a b", Playlist: "tv/all.m3u8", Live: "tv/now.m3u8", Length: time.Second, Writer: w, Requested: origin, Before: before,
+			Files: d, Prefix: "tv/a b", Playlist: "tv/all.m3u8", Live: "tv/now.m3u8", Length: time.Second, Writer: w, Before: before,
 		},
 	})
 	d.t.Cleanup(func() {
@@ -246,16 +246,16 @@ func TestTakeoverWithWriteOnlyStorage(t *testing.T) {
 	})
 }
 
-// A playlist is continued only if it belongs to the same recording. Older releases do not name the recording in it.
+// A playlist is continued only if it belongs to the same recording.
 func TestExistingPlaylist(t *testing.T) {
-	const older = "#EXTM3U\n#EXT-X-VERSION:3\n#EXT-X-TARGETDURATION:3\n#EXT-X-MEDIA-SEQUENCE:0\n#EXT-X-PLAYLIST-TYPE:EVENT\n" +
+	const list = "#EXTM3U\n#EXT-X-VERSION:3\n#EXT-X-TARGETDURATION:3\n#EXT-X-MEDIA-SEQUENCE:0\n#EXT-X-PLAYLIST-TYPE:EVENT\n" +
 		"#EXT-X-PROGRAM-DATE-TIME:2000-01-01T00:00:01.000Z\n#EXTINF:1.000,\na_00000.ts\n"
 	const replaced = "m0 EVENT 10 end"
 	for existing, want := range map[string]string{
-		older: "m0 EVENT 1 | 10 end",
-		strings.Replace(older, "2000", "1999", 1):                  replaced,
-		older + fmt.Sprintf(writerFormat+"\n", "EG_2", 5, "brest"): replaced,
-		"#EXTM3U\nother.ts\n":                                      replaced,
+		list + fmt.Sprintf(writerFormat+"\n", lyon.get().Egress, 0, "paris"): "m0 EVENT 1 | 10 end",
+		list: replaced,
+		list + fmt.Sprintf(writerFormat+"\n", "EG_2", 5, "brest"): replaced,
+		"#EXTM3U\nother.ts\n": replaced,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			d := newDisk(t)

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"maille/node/work"
 )
 
 // Writer identifies the run of a recording that writes a playlist. Playlists name it in a tag, so that a node that
@@ -20,17 +22,10 @@ type Writer struct {
 	Node   string
 }
 
-// beats reports whether w may replace what other has written. The order is the one in which the cluster resolves
-// conflicts between nodes. The zero Writer, which stands for a release before v0.3.0, beats no other.
-func (w Writer) beats(other Writer) bool {
-	switch {
-	case w == Writer{} || other == Writer{}:
-		return w != Writer{}
-	case w.Term != other.Term:
-		return w.Term > other.Term
-	}
-	return w.Node < other.Node
-}
+// beats reports whether w may replace what other has written.
+func (w Writer) beats(other Writer) bool { return w.claim().Beats(other.claim()) }
+
+func (w Writer) claim() work.Claim { return work.Claim{Term: int64(w.Term), Node: w.Node} }
 
 // segment is an entry of a playlist.
 type segment struct {

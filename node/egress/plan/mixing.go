@@ -3,9 +3,6 @@ package plan
 import (
 	"slices"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"maille/node/egress/compose"
 	"maille/proto/livekit"
 )
@@ -80,17 +77,6 @@ func (p *Plan) parseMedia(m *livekit.MediaSource) error {
 	case p.VideoOnly || !all && len(routes) == 1 && p.singleRoute(routes[0]):
 	default:
 		p.mixing = &mixing{routes: routes, all: all}
-	}
-	return nil
-}
-
-// CheckRouteSupport refuses the routes that a release before v0.3.0 would misread, for as long as a node of that
-// release can run the recording or take it over. Such a node would record the tracks that a route excludes.
-func CheckRouteSupport(info *livekit.EgressInfo, storeFormat uint32) error {
-	narrows := func(r *livekit.AudioRoute) bool { return r.Exclude || r.TrackName != "" }
-	if storeFormat < 2 && slices.ContainsFunc(info.GetEgress().GetMedia().GetAudio().GetRoutes(), narrows) {
-		return status.Error(codes.FailedPrecondition,
-			"audio routes cannot use exclude or track_name while an older release may run in the cluster; retry after it has switched to store format 2")
 	}
 	return nil
 }

@@ -88,16 +88,3 @@ func TestMediaSources(t *testing.T) {
 		t.Error("too many routes were accepted")
 	}
 }
-
-func TestExclusionsWaitForOlderReleases(t *testing.T) {
-	route := &livekit.AudioRoute{Match: &livekit.AudioRoute_ParticipantIdentity{ParticipantIdentity: "ann"}}
-	info := &livekit.EgressInfo{Request: &livekit.EgressInfo_Egress{Egress: &livekit.StartEgressRequest{
-		Source: &livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{Audio: &livekit.AudioConfig{Routes: []*livekit.AudioRoute{route}}}},
-	}}}
-	if err := CheckRouteSupport(info, 1); err != nil {
-		t.Errorf("a plain route: %v", err)
-	}
-	if route.Exclude = true; CheckRouteSupport(info, 1) == nil || CheckRouteSupport(info, 2) != nil {
-		t.Error("an exclusion must be refused in store format 1, and only then")
-	}
-}

@@ -35,7 +35,7 @@ func (p *Plan) WantsFFmpeg() bool {
 }
 
 // MayChangeCodec reports whether publishers may be asked for a codec that ffmpeg decodes. That is pointless if the
-// video is stored as published. It would also end a named track that a page of v1.3.0 publishes anew.
+// video is stored as published. A named track may be published anew under another ID.
 func (p *Plan) MayChangeCodec(check func(compose.Outputs) error) bool {
 	return !p.AudioOnly && p.VideoTrack == "" && p.WantsFFmpeg() && check(p.FFmpegOutputs(compose.KeepNone)) == nil
 }

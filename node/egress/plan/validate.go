@@ -32,8 +32,8 @@ const (
 	maxURLLen = 2048
 )
 
-// Check validates the request of a new recording. It is stricter than Parse, which must also accept the running
-// recordings that a release before v0.3.0 has started.
+// Check validates the request of a new recording. It is stricter than Parse, which must also accept the stored
+// recordings that an earlier release has started.
 func Check(info *livekit.EgressInfo) error {
 	if size := proto.Size(info); size > maxRequestSize {
 		return status.Errorf(codes.ResourceExhausted, "the request has %d bytes, and the limit is %d", size, maxRequestSize)

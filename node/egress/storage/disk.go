@@ -41,9 +41,12 @@ func OpenDisk(dir, id string) (*Disk, error) {
 	return &Disk{root: root, id: id}, nil
 }
 
+// UnfinishedDir returns the directory under dir that has a subdirectory with the chunks of each recording.
+func UnfinishedDir(dir string) string { return filepath.Join(dir, unfinishedDir) }
+
 // Unfinished lists the recordings under dir that have chunks.
 func Unfinished(dir string) (ids []string) {
-	list, _ := os.ReadDir(filepath.Join(dir, unfinishedDir)) // does not exist before the first recording
+	list, _ := os.ReadDir(UnfinishedDir(dir)) // does not exist before the first recording
 	for _, e := range list {
 		ids = append(ids, e.Name())
 	}
@@ -53,7 +56,7 @@ func Unfinished(dir string) (ids []string) {
 // Purge deletes the chunks of the recordings under dir that have had no new chunk since the given time, unless keep
 // returns true for them. It returns the IDs of the purged recordings.
 func Purge(dir string, since time.Time, keep func(id string) bool) (purged []string, err error) {
-	list, err := os.ReadDir(filepath.Join(dir, unfinishedDir))
+	list, err := os.ReadDir(UnfinishedDir(dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

@@ -78,6 +78,8 @@ func (m markers) allow(v Version, current object, mayCreate bool) bool {
 		case other.OriginNs != v.OriginNs:
 		case other.Samples > v.Samples && (stored || !other.Pending):
 			return false
+		case other.Samples == v.Samples && stored && !other.Pending && other.Node != v.Node && !mayCreate:
+			return false // it would gain nothing, and the listed size and duration may be the other's
 		case stored:
 			explained = true
 		}

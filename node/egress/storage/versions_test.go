@@ -32,6 +32,8 @@ func TestWhoMayTakeTheName(t *testing.T) {
 		{"it is known that there was none", markers{}, object{}, true, true},
 		{"a version with less", markers{versions: other(1, 40, false)}, stored, false, true},
 		{"an equal version", markers{versions: other(1, 50, true)}, stored, false, true},
+		{"an equal version that is probably listed", markers{true, other(1, 50, false)}, stored, false, false},
+		{"an equal version that no node has listed", markers{true, other(1, 50, false)}, stored, true, true},
 		{"a version with more", markers{true, other(1, 60, false)}, stored, true, false},
 		{"it was stored after the object was read", markers{true, other(1, 60, false)}, object{}, true, false},
 		{"its node failed after the upload", markers{true, other(1, 60, true)}, stored, true, false},

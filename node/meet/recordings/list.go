@@ -48,7 +48,7 @@ type Item struct {
 	Export  string `json:"export,omitempty"`
 	// Rewrite is processing or failed for minutes that a host has asked to be written again.
 	Rewrite string `json:"rewrite,omitempty"`
-	// Progress is set while a node is writing minutes, unless it runs a release up to v1.2.0.
+	// Progress is set while a node is writing minutes.
 	Progress *minutes.Progress `json:"progress,omitempty"`
 
 	// Part counts from 1 among the Parts files of a recording. Both are 0 if it has only one.
@@ -174,7 +174,8 @@ func (s *Service) stateOf(ctx context.Context, f *filespb.File) string {
 	return unavailable
 }
 
-// unfinished returns the parts of a recording that have not been stored. Each failover without S3 starts a new part.
+// unfinished returns the parts of a recording that have not been stored. A failover starts a new part if the
+// chunks had no copy.
 func unfinished(info *livekit.EgressInfo, stored []*filespb.File) (items []Item) {
 	parts := info.FileResults
 	if len(parts) == 0 {

@@ -36,6 +36,7 @@ type sample struct {
 func (s sample) featureCollectors() []prometheus.Collector {
 	return []prometheus.Collector{
 		audit.NewMetrics(func() (written, dropped uint64) { return 7, 8 }),
+		blob.NewMetrics(returning(0)),
 		health.NewMetrics(returning(health.Stats{})),
 		https.NewMetrics(returning(map[string]https.Validity{"meet.example.org": {Expiry: 1 << 31, Lifetime: time.Hour}})),
 		ingress.NewMetrics(returning(s.ingress)),
