@@ -174,6 +174,10 @@ func (r *run) startCluster() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	for _, p := range r.running() {
+		if r.includes(schedule.NewCluster) {
+			must(p.node.WaitLeader(ctx, 1))
+			return
+		}
 		must(p.node.WaitLeader(ctx, r.Nodes))
 		must(p.node.WaitLinks(ctx, r.Nodes))
 	}

@@ -57,6 +57,13 @@ func (d *disks) unmount(p *process) {
 	closeRoots(reflect.ValueOf(p.node), p.recordDir, make(map[visit]bool))
 }
 
+// wipe empties the disk of a node that is down. A shared disk is not that node's.
+func (d *disks) wipe(node string) {
+	check(os.RemoveAll(filepath.Join(d.dir, node)))
+	d.run.count("faults: wiped disks")
+	d.run.locked(func() { d.run.wipes = append(d.run.wipes, d.run.now().Duration()) })
+}
+
 type visit struct {
 	at unsafe.Pointer
 	as reflect.Type

@@ -39,7 +39,9 @@
 //
 // Some of these seeds also transcribe a speaker whose words are tones (speech.go), register a SIP line (registrar.go),
 // or crash the node of a room that has just become empty. history/outside.go checks the line and the rooms.
-// The time and the loss of a few frames around a freeze are exempt; see readback/delay.go.
+// Some send a file in another meeting's chat (chatfile.go), start in the cluster's first second, or wipe the disks of
+// the node that crashes. The time and the loss of a few frames around a freeze are exempt, and so are the last 10 s on a
+// wiped disk; see readback/delay.go.
 //
 // # Exemptions
 //

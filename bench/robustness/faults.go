@@ -116,11 +116,16 @@ func (r *run) kill(s schedule.Step, p *process) {
 	r.recordFault(s, history.Event{Name: history.Down, Node: p.Name()})
 	r.takeDown(p)
 	disk := r.newDir()
-	check(os.CopyFS(disk, os.DirFS(p.options.Config.DataDir)))
+	if s.Arg != schedule.Wiped {
+		check(os.CopyFS(disk, os.DirFS(p.options.Config.DataDir)))
+	}
 	p.options.Config.DataDir = disk
 	p.dead.Store(true)
 	if r.OpensFiles() {
 		r.files.disks.unmount(p)
+	}
+	if s.Arg == schedule.Wiped {
+		r.files.disks.wipe(p.Name())
 	}
 	if s.Op == schedule.PowerOff {
 		r.net.Kill(p.Name())

@@ -47,6 +47,7 @@ func (r *recordingRun) configure(cfg *config.Config) {
 	if r.includes(schedule.Line) {
 		cfg.SIP.Port, cfg.SIP.Trunks = 5060, lineTrunks
 	}
+	cfg.Meetings.Enabled = r.includes(schedule.ChatFile)
 	if r.includes(schedule.Transcribe) {
 		cfg.Transcribe.URL, cfg.Webhook.Events = speechURL, []string{"room_finished", "transcript_ready"}
 	}
@@ -74,6 +75,7 @@ func (r *recordingRun) settleFiles() history.Report {
 	time.Sleep(uploadTimeout)
 	r.locked(func() { r.uploadFault = nil })
 	r.steps.Wait()
+	lostFiles := r.checkChatFile()
 	for _, p := range r.pages {
 		p.Leave()
 	}
@@ -98,10 +100,12 @@ func (r *recordingRun) settleFiles() history.Report {
 		if r.includes(schedule.Transcribe) {
 			r.checkTranscript(&report)
 		}
+		report.Violations = append(report.Violations, r.chatFileRemains()...)
 		if len(report.Violations) > 0 && time.Now().Before(deadline) {
 			r.logf("not converged: %v", report.Violations[0])
 			continue
 		}
+		report.Violations = append(report.Violations, lostFiles...)
 		report.Counts["simulated seconds"] = int(r.now() / history.Second)
 		return report
 	}
@@ -121,7 +125,7 @@ func (r *recordingRun) checkRecording(rec *recording, report *history.Report) {
 		Delays: r.delays(), Unconditional: r.Unconditional(), Files: make(map[string]readback.Media),
 	}
 	r.locked(func() {
-		observed.Takeovers = slices.Clone(rec.takeovers)
+		observed.Takeovers, observed.Wipes = slices.Clone(rec.takeovers), slices.Clone(r.wipes)
 		for _, frame := range r.sent {
 			if frame.Publisher == rec.publisher && (rec.track == "" || frame.track == rec.track) {
 				observed.Sent = append(observed.Sent, frame.Counter)

@@ -47,7 +47,9 @@ type recordingRun struct {
 	// run.mu guards the fields below.
 	recordings  []*recording
 	sent        []sentFrame
-	transcripts []string // the location of each announced JSON file
+	transcripts []string        // the location of each announced JSON file
+	chatFile    *chatFile       // nil unless one was sent
+	wipes       []time.Duration // when a node has lost its disks
 	// uploadFault waits for the Uploader.
 	uploadFault *schedule.Step
 	counts      history.Counts
@@ -63,9 +65,11 @@ func (r *recordingRun) count(name string) { r.locked(func() { r.counts[name]++ }
 // performStep returns false if the step has nothing to do with recordings.
 func (r *recordingRun) performStep(s schedule.Step) bool {
 	switch {
-	case s.Op == schedule.Storage, s.Op == schedule.Line:
+	case s.Op == schedule.Storage, s.Op == schedule.Line, s.Op == schedule.NewCluster:
 		r.count(strings.TrimSpace(fmt.Sprintf("%s: %s %s", s.Op, s.Target, s.Arg)))
 	case s.Op == schedule.EmptyRoom: // see settleFiles
+	case s.Op == schedule.ChatFile:
+		r.steps.Go(func() { r.sendChatFile(s) })
 	case s.Op == schedule.Transcribe:
 		r.steps.Go(func() { r.startTranscript(s) })
 	case s.Target == schedule.LineHolder:

@@ -90,7 +90,7 @@ var exercisedByRecordings = history.Counts{
 	"line: checked": 10, "closing: checked": 100, "recordings: taken over": 50, "recordings: codec switches": 6,
 	"recordings: record-participant": 25, "recordings: record-track": 20, "recordings: record-audio": 15,
 	"faults: of a successor": 10, "faults: during an upload": 8, "faults: of a line holder": 5,
-	"faults: around the last departure": 10,
+	"faults: around the last departure": 10, "faults: wiped disks": 3, "chat files: checked": 30, "new-cluster:": 10,
 }
 
 func runRecordingSeeds(t *testing.T, jobs []job) {

@@ -50,7 +50,7 @@ func (r *recordingRun) checkTranscript(report *history.Report) {
 		t.RecordingSkew[rec.id] = rec.skew
 	}
 	var locations []string
-	r.locked(func() { locations = slices.Clone(r.transcripts) })
+	r.locked(func() { locations, t.Wipes = slices.Clone(r.transcripts), slices.Clone(r.wipes) })
 	for _, location := range locations {
 		if content, ok := r.readFile(location); ok { // a later revision on another disk deletes this one
 			t.Files[location] = content

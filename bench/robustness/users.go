@@ -128,6 +128,10 @@ func (r *run) join(who, region string) {
 }
 
 func (r *run) open(who, region, identity, token string) {
+	r.openIn(r.room, who, region, identity, token)
+}
+
+func (r *run) openIn(room, who, region, identity, token string) {
 	r.mu.Lock()
 	u := r.users[who]
 	if u == nil {
@@ -152,7 +156,7 @@ func (r *run) open(who, region, identity, token string) {
 		hint = ""
 	}
 	cfg := browser.Config{
-		Name: name, Identity: identity, Room: r.room, Region: hint, Token: token, BuiltInPage: isTypist(who),
+		Name: name, Identity: identity, Room: room, Region: hint, Token: token, BuiltInPage: isTypist(who),
 		ListenPacket: u.media.ListenPacket, Rand: r.random(name), Now: r.now, Record: r.record,
 		ResendsEarly: r.ResendsEarly(),
 		Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {

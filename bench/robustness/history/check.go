@@ -54,6 +54,7 @@ const (
 	Result      Invariant = "result"      // a recording ends, and its files have the listed size and duration
 	Gaps        Invariant = "gaps"        // the result says where media is missing
 	Playable    Invariant = "playable"    // a file is well-formed, and has at most one video track
+	ChatFiles   Invariant = "chat files"  // a file of the chat lasts as long as its meeting, and no longer
 	Transcripts Invariant = "transcript"  // every stored word is in an announced file, at its right time
 )
 

@@ -35,6 +35,7 @@ type Recording struct {
 	Sent      []Counter
 	Delays    Delays
 	Takeovers []Takeover
+	Wipes     Wipes
 	// Chunks has the frames that any chunk has ever held, each with the path of one such chunk.
 	Chunks map[Counter]string
 	// Versions has the successive contents of each finished file, by path.
@@ -119,6 +120,8 @@ func (c *checker) checkStored() {
 		switch {
 		case c.held[frame]:
 			c.checked(history.Preserved, 1)
+		case c.Wipes.explain(frame.Sent):
+			c.report.Counts[string(history.Preserved)+": exempt, on a disk that was then lost"]++
 		case c.Delays.frozen(frame.Sent) && c.heldNear(frame):
 			c.report.Counts[string(history.Preserved)+": exempt, overlapped after a freeze"]++
 		case c.Delays.frozenSinceTakeover(frame.Sent, c.Takeovers):

@@ -57,3 +57,13 @@ func (d Delays) frozenSinceTakeover(sent time.Duration, takeovers []Takeover) bo
 		})
 	})
 }
+
+// wipeLoss is how much of a running recording or transcript may go with a disk.
+const wipeLoss = 10 * time.Second
+
+// Wipes has the times at which a node has lost its disks.
+type Wipes []time.Duration
+
+func (w Wipes) explain(sent time.Duration) bool {
+	return slices.ContainsFunc(w, func(at time.Duration) bool { return span{at - wipeLoss, at}.contains(sent, 0) })
+}

@@ -41,6 +41,7 @@ type Transcript struct {
 	Skew          time.Duration
 	RecordingSkew map[string]time.Duration
 	Delays        Delays
+	Wipes         Wipes
 	// Stored has the words that any journal or file has ever held, each with the path of one.
 	Stored map[int]string
 	// Versions has the number of words in the successive contents of each JSON file, by path.
@@ -68,6 +69,7 @@ func CheckTranscript(t Transcript, report *history.Report) {
 		report.Violations = append(report.Violations, v)
 	}
 	lost := maps.Clone(t.Stored)
+	maps.DeleteFunc(lost, func(word int, _ string) bool { return t.Wipes.explain(time.Duration(word) * WordInterval) })
 	for location, content := range t.Files {
 		var doc document
 		if err := json.Unmarshal(content, &doc); err != nil {

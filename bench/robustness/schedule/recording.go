@@ -45,6 +45,15 @@ const (
 	BucketOutage Op = "bucket-outage"
 )
 
+const (
+	// Wiped is the Arg of a Kill or a PowerOff after which the node returns with empty disks.
+	Wiped = "wiped"
+	// ChatFile opens a meeting beside the recorded room, whose host sends a file in the chat.
+	ChatFile Op = "chat-file"
+	// NewCluster starts the run as soon as one node knows a leader.
+	NewCluster Op = "new-cluster"
+)
+
 // Line gives the nodes a SIP line throughout the run. Target says which contacts its registrar keeps.
 const Line Op = "line"
 
@@ -127,7 +136,28 @@ func (g *generator) recorded() Schedule {
 	}
 	g.add(Step{At: stop, Op: StopEgress})
 	g.otherWork(stop)
+	if g.oneIn(3) {
+		g.add(Step{At: 500 * time.Millisecond, Op: ChatFile})
+	}
+	if g.oneIn(4) {
+		g.add(Step{Op: NewCluster})
+	}
+	if g.Nodes > 1 && !g.oneIn(3) {
+		g.wipe()
+	}
 	return g.sorted()
+}
+
+// wipe makes the recorder lose its disks, if its crash is the only fault of the recordings. It leaves out the seeds in
+// which a recording can end before that, because an application's finished file has no copy.
+func (g *generator) wipe() {
+	crashes := func(s Step) bool { return s.Target == Recorder && (s.Op == Kill || s.Op == PowerOff) }
+	interferes := func(s Step) bool {
+		return s.Op == SwitchCodec || s.Op == BucketOutage || s.Target == Successor || s.Target == Uploader || s.Target == LineHolder
+	}
+	if i := slices.IndexFunc(g.Steps, crashes); i >= 0 && !slices.ContainsFunc(g.Steps, interferes) {
+		g.Steps[i].Arg = Wiped
+	}
 }
 
 // otherWork adds a transcript, a SIP line or an empty room to some seeds.
