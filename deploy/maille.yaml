@@ -248,11 +248,6 @@ capacity:
   # Maximum number of phone calls on this node. 0 means 250 per core, up to 2000.
   calls: 0
 
-# Links to the other nodes.
-links:
-  # Has no effect. Media between nodes travels over QUIC with both auto and quic.
-  media: auto
-
 # Room settings. A room can have its own timeouts, max_participants and playout delays.
 room:
   # Whether joining creates a room that does not exist. With false, only CreateRoom and tokens
@@ -290,7 +285,7 @@ room:
   # this many seconds. Must be identical on all nodes.
   revocation_s: 0
   # Whether to set the participant attribute maille.node to the name of the participant's
-  # node, as older versions did, for programs that read it. It is visible in apps that list
+  # node, for programs that read it. It is visible in apps that list
   # all attributes.
   node_attribute: false
   # Named room presets, selected by room_preset in CreateRoom or by roomPreset in the first

@@ -4,12 +4,11 @@ import (
 	"context"
 	"net/http"
 
-	"maille/node/signal"
 	"maille/placement"
 	"maille/proto/meshrpc"
 )
 
-// The methods in this file are for programs that embed a node.
+// The methods in this file are for programs that run a node in their own process. docs/embed.md lists the stable ones.
 
 // Region returns the node's region.
 func (n *Node) Region() string { return n.mesh.Self().Region }
@@ -25,18 +24,6 @@ func (n *Node) Metrics() http.Handler { return n.telemetry.Handler() }
 
 // Placement returns the service that assigns rooms to nodes.
 func (n *Node) Placement() *placement.Service { return n.mesh.Placement() }
-
-// Join implements signal.Host. It opens a session on the node that placement chooses.
-func (n *Node) Join(ctx context.Context, j *signal.Join) (signal.Session, error) {
-	return n.joins.Join(ctx, j)
-}
-
-// Validate implements signal.Host. It returns the error with which Join would reject a client.
-func (n *Node) Validate(ctx context.Context, j *signal.Join) error { return n.joins.Validate(ctx, j) }
-
-// Remove removes a participant from a room and revokes its tokens on all nodes. The room must be open on this node, but
-// another node may serve the participant. Remove returns false if there is no such participant.
-func (n *Node) Remove(room, identity string) bool { return n.rooms.Remove(room, identity) }
 
 // Drain moves all clients to other nodes. It returns when no clients remain, when no other node can accept them, or
 // when ctx is done. The node accepts no new clients until Undrain is called.

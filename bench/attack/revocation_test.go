@@ -30,7 +30,10 @@ type application struct {
 }
 
 func startApplication(t *testing.T) application {
-	c := integration.Start(t, 1, 0, node)
+	return applicationOf(t, integration.Start(t, 1, 0, node))
+}
+
+func applicationOf(t *testing.T, c *integration.Cluster) application {
 	host := c.Net.Host("application", node, "10.67.0.1")
 	return application{t, c, &http.Client{Transport: &http.Transport{DialContext: host.DialContext, DisableKeepAlives: true}}}
 }

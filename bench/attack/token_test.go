@@ -195,9 +195,7 @@ func TestRemovedStaysOut(t *testing.T) {
 		c.Net.Cut("marseille", "lyon")
 		c.Net.Cut("marseille", "paris")
 		time.Sleep(2 * time.Second)
-		if !c.Nodes["paris"].Node.Remove(victims, "eve") {
-			t.Fatal("nobody to remove")
-		}
+		applicationOf(t, c).call("RemoveParticipant", victims, &livekit.RoomParticipantIdentity{Room: victims, Identity: "eve"})
 		select {
 		case <-eve.Left():
 		case <-time.After(2 * time.Second):

@@ -90,9 +90,6 @@ func TestChatHistoryOfARestrictedRoom(t *testing.T) {
 		reads(c.Join("paris", "other", "bob"), "paris", "")
 
 		reads(ann, "brest", "")
-		if got := ann.chatVia("brest", "POST", object{"id": "e", "text": "e"}); got != "restricted" {
-			t.Errorf("a node outside the regions answers %q", got)
-		}
 		stored := func(node string) float64 { return c.Metrics(node)[`maille_store_entries{table="chat/message"}`] }
 		if stored("lyon") != 4 || stored("brest") != 0 {
 			t.Errorf("lyon has %v messages, and brest %v", stored("lyon"), stored("brest"))

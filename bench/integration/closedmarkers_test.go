@@ -144,8 +144,7 @@ func (j *jury) sendSomething(a *attendee) string {
 		a.SendData(true, []byte(`{"type":"reactionReceived","data":{"emoji":"thumbs-up"}}`))
 		return a.name + " reacts"
 	}
-	a.request("POST", "chat", object{"id": "forged", "text": j.newMarker()})
-	return a.name + " uploads a message without sending it"
+	return ""
 }
 
 // emptyRoom disconnects everyone until the room has closed. The owner then returns.

@@ -28,7 +28,7 @@ func requestKeyframes(t *testing.T, c *Client, limit time.Duration, done func() 
 
 func TestUndecodableVideoGetsTheBackupCodec(t *testing.T) {
 	browser := client.Options{SDK: livekit.ClientInfo_JS}
-	page, oldPage := client.Options{BuiltInPage: true}, client.Options{BuiltInPage: true, PageV130: true}
+	page := client.Options{BuiltInPage: true}
 	for name, tt := range map[string]struct {
 		viewer     client.Options
 		encryption livekit.Encryption_Type
@@ -41,7 +41,6 @@ func TestUndecodableVideoGetsTheBackupCodec(t *testing.T) {
 		"decoder lost in background": {viewer: browser, playsFor: 3 * time.Second},
 		"periodic requests of pion":  {},
 		"report":                     {viewer: page, reports: true, want: true},
-		"report as in v1.3.0":        {viewer: oldPage, reports: true, want: true},
 		"report with a missing key":  {viewer: page, reports: true, encryption: livekit.Encryption_GCM},
 	} {
 		t.Run(name, func(t *testing.T) {

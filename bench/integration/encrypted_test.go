@@ -45,7 +45,7 @@ func TestEncryptedMeetingRefusesWhatItExcludes(t *testing.T) {
 			t.Errorf("the meeting is %v, with the PIN %q", m, pin)
 		}
 		for _, route := range []string{
-			"recording/start", "stream/start", "subtitles", "transcription", "webinar", "chat", "chat/history",
+			"recording/start", "stream/start", "subtitles", "transcription", "webinar", "chat/history",
 		} {
 			wantText(t, string(host.expect("encrypted", "POST "+route, object{"on": true}).body), "which excludes")
 		}

@@ -181,7 +181,7 @@ func TestBackupCodecSurvivesFailover(t *testing.T) {
 	})
 }
 
-// A token issued before the first packets, or by a node running an older release, lists no RTP streams. The new node
+// A token issued before the first packets lists no RTP streams. The new node
 // then asks the client to reconnect instead of leaving its video frozen.
 func TestUnidentifiedStreamEndsInAReconnect(t *testing.T) {
 	inBothModes(t, func(t *testing.T, start starter) {

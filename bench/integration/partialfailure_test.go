@@ -20,7 +20,7 @@ import (
 // isDetoured reports whether a packet for a link port has the header of package detour.
 func isDetoured(to netip.AddrPort, b []byte) bool { return to.Port() == linkPort && b[0]&0xc0 == 0 }
 
-// withoutDetours makes the nodes behave like v1.1.0, which ignores the packets of a detour.
+// withoutDetours drops the packets of every detour.
 func (c *Cluster) withoutDetours() {
 	c.Net.Drop(func(_, to netip.AddrPort, b []byte) bool { return isDetoured(to, b) })
 }

@@ -7,11 +7,9 @@ import (
 
 	"maille/bench/fasttest"
 	"maille/bench/sim"
-	"maille/node/config"
 )
 
-// Loss on a long path leaves the subscriber on the top simulcast layer at the full frame rate, with either value of
-// links.media.
+// Loss on a long path leaves the subscriber on the top simulcast layer at the full frame rate.
 func TestMediaInsideQUIC(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -27,11 +25,7 @@ func TestMediaInsideQUIC(t *testing.T) {
 	}) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := StartWith(t, 1, delay, func(c *config.Config) {
-					if c.Region == "paris" {
-						c.Links.Media = config.QUIC
-					}
-				}, "paris", "reunion")
+				c := Start(t, 1, delay, "paris", "reunion")
 				publisher, subscriber := c.Join("paris", "room", "publisher"), c.Join("reunion", "room", "subscriber")
 				microphone, camera := publisher.PublishAudio(30).Info.Sid, publisher.PublishVideo(3, fps, size).Info.Sid
 				subscriber.WaitPackets(microphone, 1)

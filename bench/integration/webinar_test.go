@@ -170,9 +170,5 @@ func TestHostDeletesMessage(t *testing.T) {
 		if got, _ := json.Marshal(ann.expect("", "GET chat", nil).Messages); string(got) != `[{"Text":"polite"}]` {
 			t.Errorf("the history is %s", got)
 		}
-		host.act("chat/mode", object{"mode": "off"})
-		for _, v := range []*visitor{ann, host} {
-			v.expect("forbidden", "POST chat", object{"id": "4", "text": "closed"})
-		}
 	})
 }

@@ -1,25 +1,39 @@
 package lint
 
 import (
-	"flag"
 	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
-var update = flag.Bool("update", false, "rewrite testdata/api.txt from the working tree; do this for a release")
+// documentedSymbol matches the first cell of a row in the table of docs/embed.md.
+var documentedSymbol = regexp.MustCompile("(?m)^\\| `([\\w.]+)` \\|")
 
 func TestReleasedAPI(t *testing.T) {
-	const golden = "testdata/api.txt"
 	current, err := API(root(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if *update {
-		report(t, nil, os.WriteFile(golden, []byte(strings.Join(current, "\n")+"\n"), 0o644))
+	record, err := os.ReadFile("testdata/api.txt")
+	released := strings.Split(strings.TrimSpace(string(record)), "\n")
+	report(t, APIBreaks(released, current), err)
+
+	page, err := os.ReadFile(filepath.Join(root(t), "docs/embed.md"))
+	var recorded, documented []string
+	for _, line := range released {
+		recorded = append(recorded, path.Base(strings.Fields(line)[0]))
 	}
-	released, err := os.ReadFile(golden)
-	report(t, APIBreaks(strings.Split(strings.TrimSpace(string(released)), "\n"), current), err)
+	for _, row := range documentedSymbol.FindAllSubmatch(page, -1) {
+		documented = append(documented, string(row[1]))
+	}
+	slices.Sort(recorded)
+	if slices.Sort(documented); err != nil || !slices.Equal(recorded, documented) {
+		t.Errorf("testdata/api.txt has %v, but docs/embed.md has %v: %v", recorded, documented, err)
+	}
 
 	expect(t, APIBreaks([]string{"p.Kept func()", "p.Gone func()", "p.Changed func()"}, []string{"p.Kept func()", "p.Changed func(int)", "p.New func()"}),
 		"p.Gone func(): removed", "p.Changed func(): removed")

@@ -64,7 +64,7 @@ var pure = []string{
 	"bench/load/ledger", "bench/load/netpath", "bench/load/script", "bench/robustness/schedule", "bench/speech/score",
 	"mesh/view",
 	"node/agent/jobplan",
-	"node/config/migrate", "node/config/migrate/yamltree",
+	"node/config/migrate",
 	"node/egress/graphics", "node/egress/plan", "node/egress/statemachine", "node/egress/timeline",
 	"node/ingress/mp4", "node/ingress/pace", "node/ingress/ts",
 	"node/meet/calendar", "node/meet/council/decisionrecord", "node/meet/council/procedure", "node/meet/names",

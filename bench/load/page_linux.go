@@ -9,7 +9,6 @@ import (
 	"maille/bench/load/client"
 	"maille/node/auth"
 	"maille/proto/livekit"
-	"maille/proto/pagev130"
 )
 
 // This file has what a participant does differently with Plan.BuiltInPage. It follows client/subscriptions.js
@@ -39,7 +38,7 @@ func (p *participant) subscribeAsPage(c *client.Client, sizes map[string]request
 		p.requested[sid] = size
 	}
 	wasShared := p.shared
-	heard, unheard := p.hear(pagev130.Features(c.Join().GetServerInfo()))
+	heard, unheard := p.hear(c.Join().GetServerInfo().GetPageFeatures())
 	if dropped = append(dropped, unheard...); len(heard) > 0 {
 		added[request{}] = heard
 	}
@@ -77,8 +76,8 @@ func (p *participant) hear(features *livekit.PageFeatures) (added, dropped []str
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	few := len(p.microphones) <= mutedLimit && !features.FullRoster
-	p.shared = !few && features.SharedAudio
+	few := len(p.microphones) <= mutedLimit && !features.GetFullRoster()
+	p.shared = !few && features.GetSharedAudio()
 	if p.shared {
 		return nil, nil
 	}

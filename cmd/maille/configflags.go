@@ -25,6 +25,10 @@ func configFlags(fs *pflag.FlagSet) {
 			fs.String(f.Flag(), "", f.Doc)
 		}
 	}
+	for _, f := range config.Retired() {
+		fs.String(f.Flag(), "", "")
+		fs.Lookup(f.Flag()).Hidden = true
+	}
 }
 
 func isSettingFlag(name string) bool {

@@ -188,12 +188,7 @@ KEY can then also be a key that already exists.`,
 		Args:    cobra.MaximumNArgs(1),
 	}, func(args []string) *adminpb.ChangeKeyRequest {
 		return &adminpb.ChangeKeyRequest{Action: "add", Kind: "api", Id: first(args), Replaces: replaces}
-	}, func(w io.Writer, res *adminpb.ChangeKeyResponse) {
-		printAddedKey(w, res)
-		if res.Replaces != replaces {
-			fmt.Fprintf(w, "warning: this node runs an older release, which ignores --replaces. After the upgrade, run:  maille keys add %s --replaces %s\n", res.Id, replaces)
-		}
-	})
+	}, printAddedKey)
 	cmd.Flags().StringVar(&replaces, "replaces", "", "the app's current API `key`, from which the new key takes over the signing of webhooks")
 	return cmd
 }

@@ -66,8 +66,6 @@ func requestReload(ctx context.Context, addr string) (changes config.Changes, er
 	switch {
 	case err != nil:
 		return changes, err
-	case res.StatusCode == http.StatusNotFound || res.StatusCode == http.StatusMethodNotAllowed:
-		return changes, fmt.Errorf("the node on %s runs an older version, which cannot reload; restart it", addr)
 	case res.StatusCode != http.StatusOK:
 		return changes, fmt.Errorf("%s\nnothing was changed", strings.TrimSpace(string(b)))
 	}

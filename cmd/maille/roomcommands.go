@@ -114,7 +114,7 @@ utilization, and LOAD is derived from them, memory use, the participant count an
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.ExplainResponse, error) {
 		return c.Explain(ctx, &adminpb.ExplainRequest{Room: args[0], Region: region, Address: address})
 	}, func(w io.Writer, _ []string, s *adminpb.ExplainResponse) error {
-		if address != "" {
+		if s.Choice != nil {
 			if err := printRegionChoice(w, s.Choice); err != nil {
 				return err
 			}
@@ -129,9 +129,6 @@ utilization, and LOAD is derived from them, memory use, the participant count an
 }
 
 func printRegionChoice(w io.Writer, c *adminpb.RegionChoice) error {
-	if c == nil {
-		return errors.New("the node's release does not support --address; upgrade it, or use another node")
-	}
 	fmt.Fprintf(w, "%s: %s (%s)\n", c.Network, c.Region, c.Reason)
 	if c.Note != "" {
 		fmt.Fprintln(w, "measurements are not used:", c.Note)

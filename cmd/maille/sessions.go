@@ -82,7 +82,6 @@ func listSessions(ctx context.Context, a *adminFlags, req *sessionspb.ListReques
 func mergeCoverage(all, page *sessionspb.Coverage) {
 	union := func(a, b []string) []string { return slices.Compact(slices.Sorted(slices.Values(append(a, b...)))) }
 	all.Unreachable = union(all.Unreachable, page.GetUnreachable())
-	all.Unsupported = union(all.Unsupported, page.GetUnsupported())
 	all.Disabled = union(all.Disabled, page.GetDisabled())
 	all.WithheldRegions = union(all.WithheldRegions, page.GetWithheldRegions())
 }
@@ -121,7 +120,6 @@ func printCoverage(w io.Writer, c *sessionspb.Coverage) {
 		}
 	}
 	note("cannot read the history of %s; check `maille status`", c.GetUnreachable())
-	note("the release on %s keeps no session history", c.GetUnsupported())
 	note("session history is turned off on %s (history.enabled)", c.GetDisabled())
 	note("some sessions may not leave %s; run this command on a node there", c.GetWithheldRegions())
 }

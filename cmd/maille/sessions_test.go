@@ -20,7 +20,7 @@ type historyNode struct {
 
 func (historyNode) ListSessions(_ context.Context, req *sessionspb.ListRequest) (*sessionspb.ListResponse, error) {
 	if req.Identity == "nobody" {
-		return &sessionspb.ListResponse{Coverage: &sessionspb.Coverage{Disabled: []string{"nice"}, Unsupported: []string{"metz"}, WithheldRegions: []string{"reunion"}}}, nil
+		return &sessionspb.ListResponse{Coverage: &sessionspb.Coverage{Disabled: []string{"nice"}, WithheldRegions: []string{"reunion"}}}, nil
 	}
 	res := &sessionspb.ListResponse{Coverage: &sessionspb.Coverage{Unreachable: []string{"lyon"}}}
 	next, _ := strconv.Atoi(req.PageToken)
@@ -79,7 +79,7 @@ func TestSessionsOutput(t *testing.T) {
 			"PA_4", "1m30s ada standup paris POOR 192.0.2.0/24 true 86400000", "history of brest, lyon;",
 		}},
 		{"--limit 3", "PA_3", []string{"PA_2", "the newest 3"}},
-		{"--identity nobody", "SESSION", []string{"no sessions found", "turned off on nice", "release on metz", "may not leave reunion"}},
+		{"--identity nobody", "SESSION", []string{"no sessions found", "turned off on nice", "may not leave reunion"}},
 		{"--since soon", "PA_0", []string{`error: --since: "soon" is not a time`}},
 		{"show PA_0", "join failure", []string{
 			"client JS 2.25, restart", "ice 40ms", "1.3 X25519MLKEM768 region hint", "CLIENT_INITIATED", "worst of 30 samples", "POOR 80ms 0% / 30.5% 900 / 120 150 low / high", "history of lyon",

@@ -175,10 +175,7 @@ func printAdvice(w io.Writer, s *adminpb.StatusResponse) {
 }
 
 func media(lanes uint32) string {
-	switch lanes {
-	case 0:
-		return "direct"
-	case 1:
+	if lanes <= 1 {
 		return "quic"
 	}
 	return fmt.Sprintf("quic*%d", lanes)
@@ -186,7 +183,7 @@ func media(lanes uint32) string {
 
 // printLinks prints one row for each link. Paired values are out/in. DEMAND is the bitrate of the requested tracks and
 // LIMIT is the estimated path capacity, both in Mbit/s. LATE counts retransmitted packets that arrived too late. MEDIA
-// shows the number of QUIC connections if there are several, and "direct" only for a node of a release before v1.2.0.
+// shows the number of QUIC connections if there are several.
 func printLinks(w io.Writer, s *adminpb.StatusResponse) error {
 	fmt.Fprintf(w, "links from %s (paired values are out/in)\n", s.Self)
 	err := table(w, "PEER RTT LOSS QUEUE DEMAND LIMIT MEDIA STREAMS BYTES REPAIRS LATE LOST", func(row func(...any)) {

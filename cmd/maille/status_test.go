@@ -60,10 +60,10 @@ retro    8 (unrecorded)                    0
 standup  7               lyon:lyon+lyon-2  3
 
 links from paris (paired values are out/in)
-PEER       RTT    LOSS   QUEUE   DEMAND  LIMIT  MEDIA   STREAMS  BYTES         REPAIRS   LATE  LOST
-lyon       9.0ms  1.23%  12.3ms  31.0M   24.3M  quic    280/120  12 GB/801 MB  1204/311  5     7
-marseille  DOWN   -      -       -       -      -       -        -             -         -     -
-rennes     5.0ms  0.00%  0.0ms   1.0M    -      direct  0/0      0 B/0 B       0/0       0     0
+PEER       RTT    LOSS   QUEUE   DEMAND  LIMIT  MEDIA  STREAMS  BYTES         REPAIRS   LATE  LOST
+lyon       9.0ms  1.23%  12.3ms  31.0M   24.3M  quic   280/120  12 GB/801 MB  1204/311  5     7
+marseille  DOWN   -      -       -       -      -      -        -             -         -     -
+rennes     5.0ms  0.00%  0.0ms   1.0M    -      quic   0/0      0 B/0 B       0/0       0     0
   forward error correction on the link to lyon: 15% parity now, 2.5 MB sent, 41 datagrams recovered
   packets dropped on the link to lyon: queue_full 3, shed 12
   tracks refused to lyon: loop 2

@@ -21,8 +21,7 @@ const (
 	summaryRowLimit = 10
 )
 
-// printOverview prints a small cluster in full, and a summary of a large one. It shortens the lists in s itself,
-// because nodes before v0.3.0 respond with everything.
+// printOverview prints a small cluster in full, and a summary of a large one. It sorts and shortens the lists in s.
 func printOverview(w io.Writer, s *adminpb.StatusResponse) error {
 	if s.RoomsTotal > roomListLimit {
 		slices.SortStableFunc(s.Rooms, func(a, b *adminpb.RoomStatus) int { return cmp.Compare(b.Participants, a.Participants) })

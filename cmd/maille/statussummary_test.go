@@ -10,7 +10,7 @@ import (
 	adminpb "maille/proto/admin"
 )
 
-// The input is complete and its problems are not grouped, as from an older node.
+// The input is complete and its problems are not grouped.
 func TestOverviewOfLargeCluster(t *testing.T) {
 	s := admintest.Disrupt(admintest.Cluster(100, 8000))
 	for i := range 200 {

@@ -58,7 +58,7 @@ func ownReport(s *adminpb.StatusResponse, req *adminpb.StatusRequest) *adminpb.S
 
 func endsAt(l *adminpb.LinkStatus, node string) bool { return l.Node == node || l.Peer == node }
 
-// add merges the report of a node. Releases before v0.3.0 report all nodes and all their links.
+// add merges the report of a node.
 func (c *collector) add(node string, report *adminpb.StatusResponse, err error) {
 	m := c.nodes[node]
 	if m.Silent = err != nil; m.Silent {

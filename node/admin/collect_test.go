@@ -18,7 +18,6 @@ type syntheticCluster struct {
 	all   *adminpb.StatusResponse
 	links map[string][]*adminpb.LinkStatus
 	rooms map[string][]*adminpb.RoomStatus
-	old   bool // the other nodes run a release that reports all nodes and links
 }
 
 func newSyntheticCluster(all *adminpb.StatusResponse) *syntheticCluster {
@@ -52,9 +51,7 @@ func (c *syntheticCluster) status(req *adminpb.StatusRequest) (s *adminpb.Status
 		}
 		report := &adminpb.StatusResponse{Self: n.Name, Rooms: c.rooms[n.Name]}
 		report.Nodes, report.Links = append(report.Nodes, c.all.Nodes...), append(report.Links, c.links[n.Name]...)
-		if !c.old {
-			report = ownReport(report, collect.peerRequest())
-		}
+		report = ownReport(report, collect.peerRequest())
 		received += proto.Size(report)
 		collect.add(n.Name, report, nil)
 	}
@@ -93,24 +90,22 @@ func TestCompleteStatus(t *testing.T) {
 
 func TestSummaryGroupsProblems(t *testing.T) {
 	c := newSyntheticCluster(admintest.Disrupt(admintest.Cluster(100, 100)))
-	for _, c.old = range []bool{false, true} {
-		s, _ := c.status(overview())
-		var got []string
-		for _, p := range s.Problems {
-			got = append(got, fmt.Sprintf("%v %s | %s", p.Urgent, p.Text, p.Next))
-		}
-		want := []string{
-			"true 6 nodes are missing: lille-1, lille-2, lille-3, lille-4, lille-5, lille-6 | for each node, restart it, or remove it with:  maille node remove NODE",
-			"true 93 links are down, all to or from brest-1 | check UDP port 7883 between them",
-			"false 30 links are lossy, all between regions lyon and paris | ",
-			"false versions differ: v1 on ajaccio-1, bordeaux-1, caen-1, grenoble-1, limoges-1 and 46 more; v2 on amiens-1, brest-1, dijon-1, lyon-1, metz-1 and 38 more | ",
-		}
-		if diff := cmp.Diff(want, got); diff != "" {
-			t.Errorf("older nodes %v: %s", c.old, diff)
-		}
-		if s.UnhealthyLinks != 93+30 || len(s.OtherLinks) > summaryLinkLimit {
-			t.Errorf("older nodes %v: %d unhealthy links, %d listed", c.old, s.UnhealthyLinks, len(s.OtherLinks))
-		}
+	s, _ := c.status(overview())
+	var got []string
+	for _, p := range s.Problems {
+		got = append(got, fmt.Sprintf("%v %s | %s", p.Urgent, p.Text, p.Next))
+	}
+	want := []string{
+		"true 6 nodes are missing: lille-1, lille-2, lille-3, lille-4, lille-5, lille-6 | for each node, restart it, or remove it with:  maille node remove NODE",
+		"true 93 links are down, all to or from brest-1 | check UDP port 7883 between them",
+		"false 30 links are lossy, all between regions lyon and paris | ",
+		"false versions differ: v1 on ajaccio-1, bordeaux-1, caen-1, grenoble-1, limoges-1 and 46 more; v2 on amiens-1, brest-1, dijon-1, lyon-1, metz-1 and 38 more | ",
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+	if s.UnhealthyLinks != 93+30 || len(s.OtherLinks) > summaryLinkLimit {
+		t.Errorf("%d unhealthy links, %d listed", s.UnhealthyLinks, len(s.OtherLinks))
 	}
 }
 

@@ -206,8 +206,7 @@ func secretProblems(s *adminpb.StatusResponse, add addProblem) {
 	}
 }
 
-// settingProblems adds a problem for each setting that must be identical on all nodes but is not. Releases before
-// v0.3.0 do not report their settings.
+// settingProblems adds a problem for each setting that must be identical on all nodes but is not.
 func settingProblems(s *adminpb.StatusResponse, add addProblem) {
 	names := make(map[string]map[string][]string) // node names, by setting and then by hash
 	for _, n := range s.Nodes {

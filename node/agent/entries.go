@@ -50,8 +50,7 @@ func roomOf(key string) string {
 
 func validRun(run *meshpb.AgentRun) bool { return run.GetJob().GetState() != nil }
 
-// validDispatch returns false for the empty values that nodes before v0.3.0 write to remove the dispatches of an ended
-// room.
+// validDispatch returns false for the empty values with which store format 1 removed the dispatches of an ended room.
 func validDispatch(d *livekit.AgentDispatch) bool { return d.Id != "" }
 
 // loadRuns returns all runs, which must not be modified. Only the loop goroutine calls it.

@@ -62,8 +62,8 @@ type Session struct {
 	Version uint32 `json:"version"`
 	// Joined is when the participant joined, in Unix milliseconds.
 	Joined int64 `json:"joined"`
-	// Fence, Origin and History are from the session's record: see roompb.Member.JoinedNs and changelog.ForToken. Older
-	// releases omit them. Fence is encoded as a string, because it does not fit in a float64.
+	// Fence, Origin and History are from the session's record: see roompb.Member.JoinedNs and changelog.ForToken.
+	// Fence is encoded as a string, because it does not fit in a float64.
 	Fence   int64  `json:"fence,omitempty,string"`
 	Origin  string `json:"origin,omitempty"`
 	History []byte `json:"history,omitempty"`
@@ -76,8 +76,7 @@ type Session struct {
 	Codecs []byte `json:"codecs,omitempty"`
 	// DataTracks lists the SIDs of the participant's data tracks.
 	DataTracks []string `json:"dataTracks,omitempty"`
-	// DataChoices holds its data track subscriptions (see data.Client.Choices). It is nil only in the tokens of v1.3.0
-	// and earlier.
+	// DataChoices holds its data track subscriptions (see data.Client.Choices).
 	DataChoices map[string]int64 `json:"dataChoices,omitzero"`
 	// VideoLimits holds the quality that it has requested for the videos that it receives, by track SID.
 	VideoLimits map[string]VideoLimit `json:"videoLimits,omitempty"`

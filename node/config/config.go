@@ -46,7 +46,6 @@ type Config struct {
 	StoreQuotaScale uint32            `yaml:"store_quota_scale"`
 	RollbackWindowS uint32            `yaml:"rollback_window_s"`
 	BandwidthMbit   uint32            `yaml:"bandwidth_mbit"`
-	Links           Links             `yaml:"links"`
 	RegionCIDRs     Networks          `yaml:"region_cidrs"`
 	RegionLearning  string            `yaml:"region_learning"` // LearnAndMove, LearnForJoins or LearnNothing
 	RoomRegions     RoomRegions       `yaml:"room_regions"`
@@ -102,17 +101,6 @@ type Capacity struct {
 	Calls    uint32 `yaml:"calls"`
 }
 
-// Links configures the links between nodes.
-type Links struct {
-	Media string `yaml:"media"` // Auto or QUIC, which mean the same
-}
-
-// Values of Links.Media.
-const (
-	Auto = "auto"
-	QUIC = "quic"
-)
-
 // Values of RegionLearning. The empty string means LearnAndMove.
 const (
 	LearnAndMove  = "move"
@@ -145,7 +133,6 @@ func Default() Config {
 		WithoutQuorum:   Serve,
 		RegionLearning:  LearnAndMove,
 		Capacity:        Capacity{Overload: Refuse},
-		Links:           Links{Media: Auto},
 		DrainS:          25, // Kubernetes kills a container 30 s after SIGTERM
 		StoreQuotaScale: 1,
 		RollbackWindowS: 3600,

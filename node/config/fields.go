@@ -57,6 +57,16 @@ var fields = slices.Concat(
 	accessibilityFields, securityTxtFields, sipFields, sipPINHookFields, logFields,
 )
 
+// Retired lists the settings without effect that files, variables and flags may still contain. Their values are discarded.
+func Retired() []Field { return retired }
+
+var retired = []Field{
+	{Key: "links.media", Example: "auto", ptr: func(*Config) any { return new(string) }}, // in the sample of v1.4.0
+}
+
+// accepted lists the settings that can be read.
+var accepted = slices.Concat(fields, retired)
+
 var nodeFields = []Field{
 	{
 		Key: "name", Example: "paris-1", ptr: func(c *Config) any { return &c.Name },
@@ -268,10 +278,6 @@ var meshFields = []Field{
 		Key: "capacity.calls", Example: "0", ptr: func(c *Config) any { return &c.Capacity.Calls },
 		Doc: "Maximum number of phone calls on this node. 0 means 250 per core, up to 2000.",
 	},
-	{
-		Key: "links.media", Example: "auto", ptr: func(c *Config) any { return &c.Links.Media },
-		Doc: "Has no effect. Media between nodes travels over QUIC with both auto and quic.",
-	},
 }
 
 var featureFields = []Field{
@@ -350,7 +356,7 @@ var sections = map[string]string{
 	"turn":           "Built-in TURN server for clients behind strict firewalls. It only relays to this node and those that share its host name.",
 	"destinations":   "Where API requests may make this node connect. Host names are checked after resolution.",
 	"capacity":       "Limits on the work that this node accepts.",
-	"links":          "Links to the other nodes.",
+	"links":          "", // only has a retired setting,
 	"room":           "Room settings. A room can have its own timeouts, max_participants and playout delays.",
 	"webhook":        "LiveKit-compatible webhooks. These settings must be identical on all nodes.",
 	"audit":          "Audit log of who did what, with a hash on each line; see maille audit verify.",
@@ -371,7 +377,7 @@ var sections = map[string]string{
 }
 
 func field(key string) (Field, bool) {
-	for _, f := range fields {
+	for _, f := range accepted {
 		if f.Key == key {
 			return f, true
 		}

@@ -37,7 +37,7 @@ func (c *Config) SetEnv(environ []string) error {
 		if !strings.HasPrefix(name, "MAILLE_") || notSetting || value == "" {
 			continue
 		}
-		i := slices.IndexFunc(fields, func(f Field) bool { return f.Env() == name })
+		i := slices.IndexFunc(accepted, func(f Field) bool { return f.Env() == name })
 		if i < 0 {
 			var names []string
 			for _, f := range fields {
@@ -46,18 +46,18 @@ func (c *Config) SetEnv(environ []string) error {
 			errs = append(errs, &Error{Origin: name, Text: "unknown variable" + didYouMean(name, names)})
 			continue
 		}
-		errs = append(errs, c.set(fields[i], name, value))
+		errs = append(errs, c.set(accepted[i], name, value))
 	}
 	return errors.Join(errs...)
 }
 
 // SetFlag applies a flag to c. name has no leading dashes.
 func (c *Config) SetFlag(name, value string) error {
-	i := slices.IndexFunc(fields, func(f Field) bool { return f.Flag() == name && name != "" })
+	i := slices.IndexFunc(accepted, func(f Field) bool { return f.Flag() == name && name != "" })
 	if i < 0 {
 		return &Error{Origin: "--" + name, Text: "unknown flag"}
 	}
-	return c.set(fields[i], "--"+name, value)
+	return c.set(accepted[i], "--"+name, value)
 }
 
 func (c *Config) set(f Field, origin, value string) error {

@@ -100,7 +100,7 @@ var liveSettings = []struct {
 }
 
 var sectionTitles = map[string]string{
-	"": "General", "ports": "Ports", "turn": "TURN", "links": "Links", "room": "Rooms",
+	"": "General", "ports": "Ports", "turn": "TURN", "room": "Rooms",
 	"webhook": "Webhooks", "audit": "Audit log", "history": "Session history", "record": "Recording", "sip": "SIP",
 	"destinations": "Destinations", "capacity": "Capacity",
 	"https": "HTTPS", "audio": "Active speakers", "limit": "Limits", "ingress": "Ingress",

@@ -75,7 +75,7 @@ var roomFields = []Field{
 	},
 	{
 		Key: "room.node_attribute", Example: "false", ptr: func(c *Config) any { return &c.Room.NodeAttribute },
-		Doc: "Whether to set the participant attribute maille.node to the name of the participant's\nnode, as older versions did, for programs that read it. It is visible in apps that list\nall attributes.",
+		Doc: "Whether to set the participant attribute maille.node to the name of the participant's\nnode, for programs that read it. It is visible in apps that list\nall attributes.",
 	},
 	{
 		Key: "room.room_configurations", Secret: true, ptr: func(c *Config) any { return &c.Room.Presets },

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"flag"
 	"net/netip"
 	"os"
@@ -27,6 +28,18 @@ func TestSampleIsDefault(t *testing.T) {
 	}
 	if diff := cmp.Diff(Default(), c, ignoreOrigin, cmpopts.EquateComparable(netip.Prefix{})); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestReleasedSampleIsDefault(t *testing.T) {
+	text, err := os.ReadFile("testdata/sample-v1.4.0.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := Parse("maille.yaml", text)
+	err = errors.Join(err, c.SetEnv([]string{"MAILLE_LINKS_MEDIA=quic"}), c.SetFlag("links-media", "quic"))
+	if written := c.Text(); err != nil || len(written) > 0 || strings.Contains(string(Sample()), "links:") {
+		t.Errorf("%v; it differs from the default in %q, or the sample has retired settings", err, written)
 	}
 }
 

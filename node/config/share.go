@@ -134,7 +134,7 @@ func inline(p any) string {
 		var list []map[string]any
 		for _, s := range v {
 			entry := map[string]any{"urls": s.URLs, "username": s.Username, "credential": s.Credential}
-			if s.Secret != "" { // releases before v0.3.0 reject these keys
+			if s.Secret != "" {
 				entry["secret"], entry["ttl_s"] = s.Secret, s.TTLS
 			}
 			list = append(list, entry)
@@ -149,7 +149,7 @@ func inline(p any) string {
 					entry[key] = values
 				}
 			}
-			if t.Register != nil { // releases before v0.3.0 reject this key
+			if t.Register != nil {
 				entry["register"] = t.Register
 			}
 			list = append(list, entry)

@@ -282,9 +282,6 @@ func (v *validation) cluster() {
 	if l := v.c.RegionLearning; l != LearnAndMove && l != LearnForJoins && l != LearnNothing && l != "" {
 		v.invalid("region_learning", "%q must be move, join or off", l)
 	}
-	if m := v.c.Links.Media; m != Auto && m != QUIC {
-		v.invalid("links.media", "%q must be auto or quic", m)
-	}
 }
 
 func (v *validation) logging() {

@@ -156,10 +156,6 @@ func TestValidate(t *testing.T) {
 			func(c *Config) { c.Room.MinPlayoutDelayMS, c.Room.MaxPlayoutDelayMS = 40951, 40951 },
 			"room.min_playout_delay_ms 40951 must be between 0 and 40950; for example: 0\nroom.max_playout_delay_ms 40951 must be between 0 and 40950; for example: 0",
 		},
-		"media of links": {
-			func(c *Config) { c.Links.Media = "udp" },
-			`links.media "udp" must be auto or quic; for example: auto`,
-		},
 		"without quorum": {
 			func(c *Config) { c.WithoutQuorum = "wait" },
 			`without_quorum "wait" must be serve or refuse; for example: serve`,

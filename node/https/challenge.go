@@ -21,11 +21,10 @@ import (
 )
 
 // challengeMethod sets a node's answer to a challenge. The request is the host name, a space and the key authorization
-// (RFC 8555 section 8.1). v1.3.0 and earlier send an empty key authorization to remove the answer.
+// (RFC 8555 section 8.1).
 const challengeMethod answerMethod = "https.Challenge"
 
-// endChallengeMethod takes the same request, and removes the answer unless another order has replaced it. v1.3.0 and
-// earlier do not have it, and keep the answer, which only ACME validation receives.
+// endChallengeMethod takes the same request, and removes the answer unless another order has replaced it.
 const endChallengeMethod answerMethod = "https.EndChallenge"
 
 type answerMethod = cluster.Method[*wrapperspb.StringValue, *emptypb.Empty]
@@ -90,10 +89,6 @@ func (c *challenges) install(_ context.Context, _ cluster.Scope, q *wrapperspb.S
 	slot := c.byName[name]
 	if slot == nil {
 		return nil, cluster.ErrAbsent
-	}
-	if keyAuthorization == "" {
-		slot.Store(nil)
-		return new(emptypb.Empty), nil
 	}
 	certificate, err := acmez.TLSALPN01ChallengeCert(acme.Challenge{
 		Identifier: acme.Identifier{Type: "dns", Value: name}, KeyAuthorization: keyAuthorization,

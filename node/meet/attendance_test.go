@@ -45,6 +45,5 @@ func TestRestrictedMeetingStoresNoContent(t *testing.T) {
 	run(t, func(c *config.Config) { c.RoomRegions = config.RoomRegions{"meeting-*": {"elsewhere"}} }, func(t *testing.T, f *fixture) {
 		m, _ := f.hostMeeting()
 		f.expect("restricted", "user=host", "PATCH /"+m.ID, `{"attendance":true}`)
-		f.expect("restricted", "user=host", "POST /"+m.ID+"/chat", `{"id":"x","text":"x"}`)
 	})
 }

@@ -42,7 +42,7 @@ func New(d feature.Deps, o Options) *Service {
 	s.api = newRouter(&s.deps, func() bool { return o.CatchUp(s.ctx) }, o.Audit)
 	s.api.Fits = o.Fits
 	s.api.Directory.KeepWhile(s.hasRecords)
-	s.api.ConfirmUpgrades()
+	s.api.ConfirmFeatures()
 
 	rooms := webapi.Rooms{Call: d.Call, Faults: d.Faults, AutoCreates: o.AutoCreates}
 	s.buildActivities(rooms)
@@ -107,7 +107,7 @@ func (s *Service) buildCall(rooms webapi.Rooms) {
 		Config: &d.Config, Log: d.Log, Faults: d.Faults, Cluster: d.Cluster, Raft: d.Raft,
 	})
 	s.controls = controls.New(s.api, controls.Options{
-		Log: d.Log, Faults: d.Faults, Store: d.Store, Node: d.Cluster.Self(), Quorum: d.Raft.Quorum, Rooms: rooms,
+		Log: d.Log, Faults: d.Faults, Node: d.Cluster.Self(), Quorum: d.Raft.Quorum, Rooms: rooms,
 		Transcriber: s.opts.Transcriber, Close: s.closeRooms, Move: s.groups.Move, Occupied: s.occupied,
 		PauseStreams: s.streams.ConfirmPause,
 	})

@@ -12,28 +12,17 @@ import (
 
 	"maille/node/meet/directory"
 	"maille/node/room/events"
-	"maille/node/store/storetest"
 	"maille/proto/livekit"
 )
 
-// The participants are on a node that, like v1.2.0, does not record their chat.
-func TestUploadedChatHistory(t *testing.T) {
+func TestChatHistory(t *testing.T) {
 	run(t, withProvider, func(t *testing.T, f *fixture) {
-		old := f.network.Add("old")
-		defer storetest.Open(t, old, t.TempDir()).Close()
-		old.Start()
 		m, _ := f.hostMeeting()
 		f.base += "/" + m.ID
-		permission := &livekit.ParticipantPermission{CanPublishData: true}
 		joinedMs := make(map[string]int64)
 		f.call = func(_ context.Context, _ string, q proto.Message) (proto.Message, error) {
 			if who, ok := q.(*livekit.RoomParticipantIdentity); ok {
-				p := &livekit.ParticipantInfo{
-					Identity: who.Identity, Permission: permission,
-					JoinedAtMs: joinedMs[who.Identity],
-				}
-				livekit.SetNode(p, "old")
-				return p, nil
+				return &livekit.ParticipantInfo{Identity: who.Identity, JoinedAtMs: joinedMs[who.Identity]}, nil
 			}
 			return nil, nil
 		}
@@ -43,14 +32,15 @@ func TestUploadedChatHistory(t *testing.T) {
 			return "Bearer " + r.Pass
 		}
 		host := join("host")
-		answer := func(text, follows string) {
-			f.expect("", host, "POST /chat", fmt.Sprintf(`{"id":%.10q,"text":%q,"follows":%q}`, text, text, follows))
+		record := func(text string, age time.Duration) {
+			sender := &livekit.ParticipantInfo{Identity: "host"}
+			f.chat.Record(events.Chat{Room: directory.RoomName(m.ID), Sender: sender, ID: text[:1], Text: text, Age: age})
 			time.Sleep(time.Second)
 		}
-		say := func(text string) { answer(text, "") }
+		say := func(text string) { record(text, 0) }
 		reads := func(pass, want string) {
 			t.Helper()
-			got, r := "", f.expect("", pass, "GET /chat?entered=1.forged", "")
+			got, r := "", f.expect("", pass, "GET /chat", "")
 			for _, message := range r.Messages {
 				got += message.Text[:1]
 			}
@@ -65,23 +55,17 @@ func TestUploadedChatHistory(t *testing.T) {
 		say("a") // a retry
 		reads(join("ann"), "b")
 		bob := join("bob")
-		f.expect("", host, "POST /chat", `{"id":"late","text":"l","age_ms":500}`) // written before Bob came
+		record("l", 500*time.Millisecond) // written before Bob came
 		reads(bob, "")
 		f.expect("forbidden", join("bob"), "POST /chat/history", `{"on":true}`)
 		f.expect("", host, "POST /chat/history", `{"on":true}`)
 		reads(join("bob"), "abl")
 		f.expect("forbidden", "Bearer "+f.expect("", "", "POST /open", joinBody(m)).Pass, "GET /chat", "")
 
-		answer("2", "1")
-		answer("1", "late")
-		reads(host, "abl12")
-
-		for _, letter := range "cdefg" {
+		for _, letter := range "cdefghijkmnopq" {
 			say(strings.Repeat(string(letter), 15_000))
 		}
-		reads(host, "defg")
-		permission.CanPublishData = false
-		f.expect("forbidden", host, "POST /chat", `{"id":"x","text":"x"}`)
+		reads(host, "defghijkmnopq")
 
 		f.observe(&livekit.WebhookEvent{Event: events.RoomFinished, Room: &livekit.Room{Name: directory.RoomName(m.ID)}})
 		if reads(host, ""); f.entries("meet/chat/") > 0 {

@@ -42,7 +42,7 @@ func (s *Service) requestedInvitation(c *webapi.Call) (func(*meetpb.Meeting), er
 	if err := cmp.Or(err, c.Decode(&q)); err != nil {
 		return nil, err
 	}
-	// A restriction that only an API call has set does not forbid the list, which v1.1.0 kept in that case.
+	// Only a configured restriction forbids the list. One that an API call has set ends with the room.
 	configured := s.deps.Config.Current().AllowedRegions(c.Room) != nil
 	if q.Attendance != nil && *q.Attendance && configured && s.api.Restricted(c.Room) {
 		return nil, webapi.ErrRestricted

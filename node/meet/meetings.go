@@ -69,8 +69,7 @@ func (s *Service) create(ctx context.Context, m *meetpb.Meeting, q creation) (_ 
 		return nil, err
 	}
 	if q.Encrypted {
-		err := cmp.Or(checkEncryptable(m.Webinar, m.ChatHistory), s.api.RequireUpgrade(ctx, webapi.Encryption))
-		if err != nil {
+		if err := checkEncryptable(m.Webinar, m.ChatHistory); err != nil {
 			return nil, err
 		}
 	}

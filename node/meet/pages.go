@@ -38,13 +38,13 @@ func ServePages(mux *http.ServeMux, page http.Handler) {
 	mux.HandleFunc("GET "+HomePath+"assets/{name...}", serveAsset)
 }
 
-// serveAsset serves a screenshot of the guide, or a file of v1.3.0. The URL of a screenshot has no hash, so that a node
-// of any release can answer with its own.
+// serveAsset serves a screenshot of the guide. Its URL has no hash, so that a node of any release can answer with its
+// own.
 func serveAsset(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
 	image, err := screenshots.ReadFile("page/" + name)
 	if err != nil {
-		assets.Unbundled("node/meet/page").ServeHTTP(w, r)
+		assets.NotFound(w, r)
 		return
 	}
 	assets.Describe(w.Header(), fmt.Sprintf("%x", sha256.Sum256(image)), assets.Revalidate, false)

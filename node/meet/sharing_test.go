@@ -32,7 +32,7 @@ func TestSharedLink(t *testing.T) {
 		}
 		f.expect("not_finished", "user=host", "POST /shares", `{"items":["c-minutes"]}`)
 		key := share()
-		f.expect("", "user=host", "POST /shares", `{"items":["a-minutes","c-minutes"]}`) // as the pages of v1.1.0 ask
+		f.expect("", "user=host", "POST /shares", `{"items":["a-minutes","c-minutes"]}`)
 		if _, _, err := f.opts.Files.Write(t.Context(), draft, []byte("{}")); err != nil {
 			t.Fatal(err)
 		}

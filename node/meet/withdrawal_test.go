@@ -13,34 +13,9 @@ import (
 	"maille/node/files"
 	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
-	"maille/node/meet/rights"
 	filespb "maille/proto/files"
 	meshpb "maille/proto/mesh"
 )
-
-// The passes of v1.0.0 name neither a user nor a session.
-func TestSignOutEndsOlderPasses(t *testing.T) {
-	run(t, withProvider, func(t *testing.T, f *fixture) {
-		id := f.expect("", "user=ann", "POST", "").ID
-		m, state := f.api.Directory.Get(id), "GET /"+id+"/state"
-		issue := func() string {
-			expiry := time.Now().Add(f.api.Checker.UserPassLife).Unix()
-			return "Bearer " + credentials.Pass{
-				Attendee: credentials.UserAttendee(m, rights.Host, "id-ann"),
-				ExpiresS: expiry,
-			}.Sign(m)
-		}
-		old := issue()
-		for user, code := range []string{"", "bad_pass"} {
-			if err := f.api.Checker.SignIn.SignOut(t.Context(), []string{"id-bob", "id-ann"}[user]); err != nil {
-				t.Fatal(err)
-			}
-			f.expect(code, old, state, "")
-		}
-		time.Sleep(time.Second)
-		f.expect("", issue(), state, "")
-	})
-}
 
 func TestWaitingRoomForAParticipant(t *testing.T) {
 	run(t, withProvider, func(t *testing.T, f *fixture) {

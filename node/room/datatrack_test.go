@@ -99,7 +99,9 @@ func TestSenderIsIntroduced(t *testing.T) {
 		if one.count(isUpdateOf("three", livekit.ParticipantInfo_JOINED)) > 0 {
 			t.Error("the join update was not batched, which this test requires")
 		}
-		s.room.data.Deliver(&roompb.Data{Reliable: true, Sender: "three", SenderSid: s.room.local["three"].info.Sid})
+		s.room.data.Deliver(&roompb.Data{
+			Reliable: true, Origin: 1, Number: 1, First: true, Sender: "three", SenderSid: s.room.local["three"].info.Sid,
+		})
 	})
 	if one.count(isUpdateOf("three", livekit.ParticipantInfo_JOINED)) == 0 {
 		t.Error("a client received data from a participant it does not know")

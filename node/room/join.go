@@ -15,7 +15,6 @@ import (
 	"maille/node/signal"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
-	"maille/proto/pagev130"
 	"maille/relay/fault"
 )
 
@@ -101,10 +100,8 @@ func (p *Participant) read(ctx context.Context, c signal.Conn) error {
 		if first && req.GetLeave() == nil {
 			p.post(p.markPresent)
 		}
-		for _, req := range pagev130.UpgradeRequest(req) {
-			if done := p.handle(ctx, c, req); done {
-				return nil
-			}
+		if done := p.handle(ctx, c, req); done {
+			return nil
 		}
 	}
 }
@@ -284,12 +281,8 @@ func (p *Participant) sendJoinResponse() {
 	p.list.choose()
 	listed, others := takeUpTo(r.participantView.List(p.list.viewer()), maxJoinRosterSize, r.updates.rosterEncoder.Size)
 	join := r.joinResponse(p)
-	following := p.respell(livekit.Respond(join))
 	if err := r.updates.rosterEncoder.WriteJoin(p.conn, join, listed); err != nil {
 		r.log.Debug("failed to write the join response", "identity", p.identity, "err", err)
-	}
-	if following != nil {
-		p.write(following)
 	}
 	p.data.Greet()
 	for len(others) > 0 {

@@ -3,7 +3,6 @@ package room
 import (
 	"maille/node/room/quirks"
 	"maille/proto/livekit"
-	"maille/proto/pagev130"
 )
 
 // This file handles the built-in page's extensions of the protocol (livekit/page.proto).
@@ -18,15 +17,6 @@ func (p *Participant) pageFeatures() *livekit.PageFeatures {
 		SharedAudio: requests, FullRoster: requests && (p.list.shortRoster || p.list.audience),
 		DataReceipts: true, RecordsChat: true,
 	}
-}
-
-// respell applies pagev130.DowngradeResponse if the current connection needs it. That is not a quirk of the session,
-// because a page can resume through an entry node of another release.
-func (p *Participant) respell(m *livekit.SignalResponse) (following *livekit.SignalResponse) {
-	if p.join.Client.GetPageMessages() {
-		return nil
-	}
-	return pagev130.DowngradeResponse(m)
 }
 
 func (p *Participant) shareAudio(enabled bool) {

@@ -159,12 +159,8 @@ func (p *Participant) write(m *livekit.SignalResponse) {
 	if p.conn == nil {
 		return
 	}
-	following := p.respell(m)
 	if err := p.conn.Write(m); err != nil {
 		p.room.log.Debug("failed to write signalling message", "identity", p.identity, "err", err)
-	}
-	if following != nil {
-		p.write(following)
 	}
 }
 

@@ -166,16 +166,12 @@ func (p *Participant) inherit() {
 // tokenHistory returns the history of the values in a token.
 func tokenHistory(c *auth.Claims, origin string) *roompb.History {
 	h := new(roompb.History)
-	switch s := c.Session; {
-	case s == nil:
-	case s.Fence != 0 && proto.Unmarshal(s.History, h) == nil:
-		if s.Omitted { // any record is better than the values that were left out
-			h.Changes = slices.DeleteFunc(h.Changes, func(change *roompb.Change) bool {
-				return change.Field == roompb.Change_METADATA || change.Field == roompb.Change_ATTRIBUTE && len(c.Attributes) == 0
-			})
-		}
-	case !c.NotBefore.IsZero(): // from a release before v0.3.0
-		h = &roompb.History{Clock: c.NotBefore.UnixNano(), Floor: c.NotBefore.UnixNano()}
+	s := c.Session
+	// Any record is better than the values that were left out.
+	if s != nil && s.Fence != 0 && proto.Unmarshal(s.History, h) == nil && s.Omitted {
+		h.Changes = slices.DeleteFunc(h.Changes, func(change *roompb.Change) bool {
+			return change.Field == roompb.Change_METADATA || change.Field == roompb.Change_ATTRIBUTE && len(c.Attributes) == 0
+		})
 	}
 	h.Origin = origin
 	return h

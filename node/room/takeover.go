@@ -170,7 +170,7 @@ func (p *Participant) restoreDataTracks() {
 	}
 	slices.Sort(a.dataTracks)
 	a.dataTracks = slices.Compact(a.dataTracks)
-	// The tokens of v1.3.0 and earlier have no choices. A program can afford tracks that it does not read, but a
+	// The application's own token has no choices. A program can afford tracks that it does not read, but a
 	// browser on a slow line cannot.
 	if choices == nil && quirks.UsesRustCore(p.join.Client) {
 		choices = map[string]int64{data.AllTracks: 0}

@@ -102,8 +102,7 @@ func (s *Service) closeRecord(ctx context.Context, record *meshpb.Room) error {
 	return err
 }
 
-// awaitDeletionEverywhere waits for the live nodes, because each admits participants from its own copy of the state. A
-// node of a release before v1.0.0 does not know the method, but catches up with the log before it says so.
+// awaitDeletionEverywhere waits for the live nodes, because each admits participants from its own copy of the state.
 func (s *Service) awaitDeletionEverywhere(ctx context.Context, record *meshpb.Room) {
 	ctx, cancel := context.WithTimeout(ctx, cluster.ReachTimeout)
 	defer cancel()

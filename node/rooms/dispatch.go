@@ -91,7 +91,7 @@ func (d dispatcher) unlistedNodes(ctx context.Context, record *meshpb.Room) (fou
 		d.service.cfg.Faults.Unit(fault.APICall, nil, "method", "HoldsRoom").Go(&wg, func() {
 			c := call{method{name: string(holdsRoom)}, new(livekit.Room), new(livekit.Room)}
 			a, err := d.callNode(ctx, node, record, c)
-			// An unrelated node's failure, or a release before v1.0.0, must not fail the call.
+			// An unrelated node's failure must not fail the call.
 			open[i] = err == nil && !a.Absent
 		})
 	}

@@ -46,7 +46,7 @@ func (s *Service) Message(from *link.Session, channel string, msg []byte) {
 
 // ServeTrack implements cluster.RoomHost.
 func (s *Service) ServeTrack(peer string, ref link.TrackRef) (*track.Track, error) {
-	r := s.open.find(ref.Room) // releases before v1.0.0 can route through a standby
+	r := s.open.find(ref.Room)
 	if r == nil {
 		return nil, errNoTrack
 	}

@@ -84,7 +84,7 @@ func (r routes) describe(ctx context.Context, records []*meshpb.Room) ([]*liveki
 const roomOverhead = 512
 
 // describeOn queries one node for rooms and stores those that are open on that node in out. It asks in batches whose
-// response fits in a message, even from a release before v0.3.0 that includes the metadata.
+// response fits in a message.
 func (r routes) describeOn(
 	ctx context.Context, node string, records []*meshpb.Room, list []int, out []*livekit.Room,
 ) error {

@@ -14,7 +14,7 @@ import (
 // omittedKind stores the metadata and attributes that did not fit in a departed participant's token, keyed by
 // participant sid. Entries live for as long as a client tries to rejoin. The quota is enough for all participants of a
 // large node leaving at the same time. Every node holds the entries in memory. The session's record has the same data,
-// but releases before v1.0.0 neither keep nor send the record of a session that has ended.
+// but the node that a client rejoins may not have that record.
 var omittedKind = store.Kind{Name: "long participant metadata", Prefix: "omitted/", MaxEntries: 20_000, MaxBytes: 64 << 20, Life: 5 * time.Minute}
 
 // omittedTimeout is how long a join waits for its omittedKind entry, because the client can arrive before the entry has

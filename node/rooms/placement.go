@@ -98,7 +98,7 @@ func (s *Service) create(ctx context.Context, name string, c *livekit.RoomConfig
 func (s *Service) Place(ctx context.Context, req placement.Request, how Creation) (placement.Assignment, error) {
 	if record := s.mesh.State().Room(req.Room); record != nil && s.Deleted(record.Sid) {
 		req.DeletedSid = record.Sid
-		if s.mesh.Quorum() { // a leader of a release before v1.0.0 does not act on tombstones
+		if s.mesh.Quorum() { // the leader may not have the tombstone yet
 			_ = s.closeRecord(ctx, record) // Join reports a lost quorum
 		}
 	}

@@ -52,8 +52,7 @@ type served struct {
 	// settings at that time, if known.
 	detachedFrom uint64
 	lastSettings *meshpb.RoomSettings
-	// closed is true if the room was closed while this node was listed: it was empty, or a node of a release before
-	// v1.0.0, which writes no tombstone, deleted it.
+	// closed is true if the room was closed while this node was listed.
 	closed bool
 }
 

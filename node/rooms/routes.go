@@ -117,7 +117,7 @@ func (r routes) participants(
 	if status.Code(err) != codes.ResourceExhausted {
 		return out, err
 	}
-	// The list does not fit in one message between nodes. Releases before v0.3.0 cannot send it in pages.
+	// The list does not fit in one message between nodes.
 	for after, tooLarge := "", err; ; after = out.Participants[len(out.Participants)-1].Identity {
 		page := new(livekit.ListParticipantsResponse)
 		q := &livekit.RoomParticipantIdentity{Room: l.Room, Identity: after}

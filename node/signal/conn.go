@@ -56,7 +56,7 @@ type socket struct {
 const pingWanted = 1
 
 // AskForPing returns a response that makes Conn.Read return the client's next ping, which shows that signalling works.
-// It also passes through a proxy. An older entry node sends it to the client, which ignores it.
+// It also passes through a proxy.
 func AskForPing() *livekit.SignalResponse {
 	return &livekit.SignalResponse{Message: &livekit.SignalResponse_Pong{Pong: pingWanted}}
 }

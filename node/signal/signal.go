@@ -105,7 +105,7 @@ type Join struct {
 	RemoteAddr string
 	// AddrVerified means that RemoteAddr is the TCP peer or was reported by a trusted proxy, and is not itself one.
 	AddrVerified bool
-	// Placement is empty if the entry node runs a release before v1.0.0, or already knew the node of a resuming client.
+	// Placement is empty if the entry node already knew the node of a resuming client.
 	Placement Placement
 	// Entry is the node that proxies the client's socket, or "" if the client is connected to this node.
 	Entry string

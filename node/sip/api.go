@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/emiago/sipgo/sip"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
@@ -16,7 +15,6 @@ import (
 	"maille/node/api"
 	"maille/node/auth"
 	"maille/node/cluster"
-	"maille/node/room/sid"
 	"maille/node/sip/registry"
 	"maille/placement/state"
 	"maille/proto/livekit"
@@ -105,7 +103,6 @@ func (s *Service) forwardCall(ctx context.Context, q *livekit.CreateSIPParticipa
 		case errors.Is(err, cluster.ErrAbsent):
 		case code == codes.Unavailable: // the node did not start the call
 			failed = err
-		case code == codes.Unimplemented: // the node runs a release before v0.2.0
 		default:
 			return info, err
 		}
@@ -141,9 +138,6 @@ func (s *Service) forwardTransfer(ctx context.Context, q *livekit.TransferSIPPar
 	out := new(livekit.TransferSIPParticipantResponse)
 	if err := s.deps.Rooms.CallParticipant(ctx, q.RoomName, string(transferMethod), q, out); err != nil {
 		return nil, err
-	}
-	if out.TransferId == "" { // a release before v0.3.0 reports success with an empty message
-		return (&transfer{id: sid.New("STR_")}).completed(sip.StatusOK, "OK"), nil
 	}
 	return out, nil
 }

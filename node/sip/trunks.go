@@ -137,7 +137,7 @@ func (a authenticator) valid(nonce, callID string, now time.Time) bool {
 }
 
 func (a authenticator) challenge(t *trunk, callID string, now time.Time) *digest.Challenge {
-	realm := siptext.Decode(t.AuthRealm) // releases before v0.3.0 store control characters
+	realm := siptext.Decode(t.AuthRealm) // a stored realm can contain control characters
 	if realm == "" {
 		realm = "maille"
 	}

@@ -114,7 +114,6 @@ func Handler(opts Options) http.Handler {
 // ServeAssets registers the routes of the page's files. peers may be nil.
 func ServeAssets(mux *http.ServeMux, peers *assets.Peers) {
 	mux.Handle("GET "+assetsPath+"bundles/{name}", assets.Handler(peers))
-	mux.Handle("GET "+assetsPath+"{name...}", assets.Unbundled("node/web/page"))
 	mux.HandleFunc("GET "+assetsPath+"libraries/{name}", serveLibrary)
 }
 

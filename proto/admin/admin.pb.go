@@ -1555,7 +1555,7 @@ type StatusRequest struct {
 	FindRoom  string                 `protobuf:"bytes,2,opt,name=find_room,json=findRoom,proto3" json:"find_room,omitempty"`     // list only rooms whose name contains this string (case-insensitive)
 	MostRooms uint32                 `protobuf:"varint,3,opt,name=most_rooms,json=mostRooms,proto3" json:"most_rooms,omitempty"` // maximum number of rooms to list, keeping the largest; 0 = unlimited
 	// Asks for a summary if the cluster is large; see StatusResponse.summary. With local_only, omits
-	// healthy links. Older releases ignore it and report everything.
+	// healthy links.
 	Summary       bool   `protobuf:"varint,4,opt,name=summary,proto3" json:"summary,omitempty"`
 	LinksOf       string `protobuf:"bytes,5,opt,name=links_of,json=linksOf,proto3" json:"links_of,omitempty"` // a node whose links a summary includes even if they are healthy
 	unknownFields protoimpl.UnknownFields
@@ -2351,7 +2351,7 @@ type LinkStatus struct {
 	Up              bool                   `protobuf:"varint,3,opt,name=up,proto3" json:"up,omitempty"`
 	RttMs           float64                `protobuf:"fixed64,4,opt,name=rtt_ms,json=rttMs,proto3" json:"rtt_ms,omitempty"`
 	Loss            float64                `protobuf:"fixed64,5,opt,name=loss,proto3" json:"loss,omitempty"`  // fraction of the last few hundred datagrams that were lost
-	Lanes           uint32                 `protobuf:"varint,6,opt,name=lanes,proto3" json:"lanes,omitempty"` // QUIC connections that carry the outgoing media; older releases report 0 for plain UDP
+	Lanes           uint32                 `protobuf:"varint,6,opt,name=lanes,proto3" json:"lanes,omitempty"` // QUIC connections that carry the outgoing media
 	PacketsOut      uint64                 `protobuf:"varint,7,opt,name=packets_out,json=packetsOut,proto3" json:"packets_out,omitempty"`
 	PacketsIn       uint64                 `protobuf:"varint,8,opt,name=packets_in,json=packetsIn,proto3" json:"packets_in,omitempty"`
 	BytesOut        uint64                 `protobuf:"varint,9,opt,name=bytes_out,json=bytesOut,proto3" json:"bytes_out,omitempty"`

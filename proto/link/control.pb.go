@@ -90,12 +90,9 @@ type Hello struct {
 	Session uint64 `protobuf:"fixed64,5,opt,name=session,proto3" json:"session,omitempty"`
 	// Channel name, for KIND_CHANNEL.
 	Channel string `protobuf:"bytes,6,opt,name=channel,proto3" json:"channel,omitempty"`
-	// The sender does not depend on a connection of KIND_LANE. Without one, its media goes in DATAGRAM
-	// frames on this connection.
-	OneConnection bool `protobuf:"varint,8,opt,name=one_connection,json=oneConnection,proto3" json:"one_connection,omitempty"`
-	// The sender decodes forward error correction in DATAGRAM frames.
+	// Always true. Otherwise a node of v1.4.0 sends no forward error correction.
 	FecInQuic bool `protobuf:"varint,10,opt,name=fec_in_quic,json=fecInQuic,proto3" json:"fec_in_quic,omitempty"`
-	// How many connections of KIND_LANE the sender supports. Older releases send 0, and support one.
+	// How many connections of KIND_LANE the sender supports.
 	Lanes uint32 `protobuf:"varint,11,opt,name=lanes,proto3" json:"lanes,omitempty"`
 	// With KIND_LANE: which of those connections this is, starting at 0.
 	Lane          uint32 `protobuf:"varint,12,opt,name=lane,proto3" json:"lane,omitempty"`
@@ -175,13 +172,6 @@ func (x *Hello) GetChannel() string {
 	return ""
 }
 
-func (x *Hello) GetOneConnection() bool {
-	if x != nil {
-		return x.OneConnection
-	}
-	return false
-}
-
 func (x *Hello) GetFecInQuic() bool {
 	if x != nil {
 		return x.FecInQuic
@@ -211,8 +201,6 @@ type Welcome struct {
 	Session uint64                 `protobuf:"fixed64,3,opt,name=session,proto3" json:"session,omitempty"`
 	// If not empty, the connection was rejected for this reason.
 	Refused string `protobuf:"bytes,4,opt,name=refused,proto3" json:"refused,omitempty"`
-	// Same meaning as Hello.one_connection.
-	OneConnection bool `protobuf:"varint,6,opt,name=one_connection,json=oneConnection,proto3" json:"one_connection,omitempty"`
 	// Same meaning as Hello.fec_in_quic.
 	FecInQuic bool `protobuf:"varint,8,opt,name=fec_in_quic,json=fecInQuic,proto3" json:"fec_in_quic,omitempty"`
 	// Same meaning as Hello.lanes.
@@ -279,13 +267,6 @@ func (x *Welcome) GetRefused() string {
 	return ""
 }
 
-func (x *Welcome) GetOneConnection() bool {
-	if x != nil {
-		return x.OneConnection
-	}
-	return false
-}
-
 func (x *Welcome) GetFecInQuic() bool {
 	if x != nil {
 		return x.FecInQuic
@@ -313,7 +294,6 @@ type Control struct {
 	//	*Control_Clock
 	//	*Control_Closed
 	//	*Control_Stats
-	//	*Control_Lanes
 	//	*Control_Ended
 	//	*Control_Stalled
 	Body          isControl_Body `protobuf_oneof:"body"`
@@ -430,15 +410,6 @@ func (x *Control) GetStats() *TrackStats {
 	return nil
 }
 
-func (x *Control) GetLanes() *Lanes {
-	if x != nil {
-		if x, ok := x.Body.(*Control_Lanes); ok {
-			return x.Lanes
-		}
-	}
-	return nil
-}
-
 func (x *Control) GetEnded() *Ended {
 	if x != nil {
 		if x, ok := x.Body.(*Control_Ended); ok {
@@ -493,10 +464,6 @@ type Control_Stats struct {
 	Stats *TrackStats `protobuf:"bytes,8,opt,name=stats,proto3,oneof"`
 }
 
-type Control_Lanes struct {
-	Lanes *Lanes `protobuf:"bytes,9,opt,name=lanes,proto3,oneof"`
-}
-
 type Control_Ended struct {
 	Ended *Ended `protobuf:"bytes,10,opt,name=ended,proto3,oneof"`
 }
@@ -520,8 +487,6 @@ func (*Control_Clock) isControl_Body() {}
 func (*Control_Closed) isControl_Body() {}
 
 func (*Control_Stats) isControl_Body() {}
-
-func (*Control_Lanes) isControl_Body() {}
 
 func (*Control_Ended) isControl_Body() {}
 
@@ -602,12 +567,9 @@ func (x *Demand) GetWatchers() uint32 {
 }
 
 type TrackRef struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Room  string                 `protobuf:"bytes,1,opt,name=room,proto3" json:"room,omitempty"`
-	Id    string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	// The node sending this message. Older nodes treat this field as a list of nodes and reject
-	// requests without it. Newer nodes identify the sender by its certificate.
-	Sender        string `protobuf:"bytes,3,opt,name=sender,proto3" json:"sender,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Room          string                 `protobuf:"bytes,1,opt,name=room,proto3" json:"room,omitempty"`
+	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -652,13 +614,6 @@ func (x *TrackRef) GetRoom() string {
 func (x *TrackRef) GetId() string {
 	if x != nil {
 		return x.Id
-	}
-	return ""
-}
-
-func (x *TrackRef) GetSender() string {
-	if x != nil {
-		return x.Sender
 	}
 	return ""
 }
@@ -943,7 +898,6 @@ func (x *Clock) GetRtp() uint32 {
 }
 
 // Sent by the sender when the publisher has stopped a simulcast layer that the receiver demands.
-// Older releases ignore it.
 type Stalled struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Handle  uint32                 `protobuf:"varint,1,opt,name=handle,proto3" json:"handle,omitempty"`
@@ -1165,57 +1119,11 @@ func (x *TrackStats) GetShed() uint64 {
 	return 0
 }
 
-// Older nodes send this to request media connections, because only the node that dialled the
-// session can open them.
-type Lanes struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Want          uint32                 `protobuf:"varint,1,opt,name=want,proto3" json:"want,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Lanes) Reset() {
-	*x = Lanes{}
-	mi := &file_link_control_proto_msgTypes[14]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Lanes) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Lanes) ProtoMessage() {}
-
-func (x *Lanes) ProtoReflect() protoreflect.Message {
-	mi := &file_link_control_proto_msgTypes[14]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Lanes.ProtoReflect.Descriptor instead.
-func (*Lanes) Descriptor() ([]byte, []int) {
-	return file_link_control_proto_rawDescGZIP(), []int{14}
-}
-
-func (x *Lanes) GetWant() uint32 {
-	if x != nil {
-		return x.Want
-	}
-	return 0
-}
-
 var File_link_control_proto protoreflect.FileDescriptor
 
 const file_link_control_proto_rawDesc = "" +
 	"\n" +
-	"\x12link/control.proto\x12\vmaille.link\"\x8c\x03\n" +
+	"\x12link/control.proto\x12\vmaille.link\"\xdf\x02\n" +
 	"\x05Hello\x12+\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x17.maille.link.Hello.KindR\x04kind\x12\x1f\n" +
 	"\vversion_min\x18\x02 \x01(\rR\n" +
@@ -1224,8 +1132,7 @@ const file_link_control_proto_rawDesc = "" +
 	"versionMax\x12\x12\n" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x12\x18\n" +
 	"\asession\x18\x05 \x01(\x06R\asession\x12\x18\n" +
-	"\achannel\x18\x06 \x01(\tR\achannel\x12%\n" +
-	"\x0eone_connection\x18\b \x01(\bR\roneConnection\x12\x1e\n" +
+	"\achannel\x18\x06 \x01(\tR\achannel\x12\x1e\n" +
 	"\vfec_in_quic\x18\n" +
 	" \x01(\bR\tfecInQuic\x12\x14\n" +
 	"\x05lanes\x18\v \x01(\rR\x05lanes\x12\x12\n" +
@@ -1234,16 +1141,15 @@ const file_link_control_proto_rawDesc = "" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fKIND_CONTROL\x10\x01\x12\r\n" +
 	"\tKIND_LANE\x10\x02\x12\x10\n" +
-	"\fKIND_CHANNEL\x10\x03J\x04\b\a\x10\bJ\x04\b\t\x10\n" +
-	"\"\xd4\x01\n" +
+	"\fKIND_CHANNEL\x10\x03J\x04\b\a\x10\n" +
+	"\"\xa7\x01\n" +
 	"\aWelcome\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12\x18\n" +
 	"\asession\x18\x03 \x01(\x06R\asession\x12\x18\n" +
-	"\arefused\x18\x04 \x01(\tR\arefused\x12%\n" +
-	"\x0eone_connection\x18\x06 \x01(\bR\roneConnection\x12\x1e\n" +
+	"\arefused\x18\x04 \x01(\tR\arefused\x12\x1e\n" +
 	"\vfec_in_quic\x18\b \x01(\bR\tfecInQuic\x12\x14\n" +
-	"\x05lanes\x18\t \x01(\rR\x05lanesJ\x04\b\x05\x10\x06J\x04\b\a\x10\b\"\x9b\x04\n" +
+	"\x05lanes\x18\t \x01(\rR\x05lanesJ\x04\b\x05\x10\b\"\xf5\x03\n" +
 	"\aControl\x12-\n" +
 	"\x06demand\x18\x01 \x01(\v2\x13.maille.link.DemandH\x00R\x06demand\x12-\n" +
 	"\x06opened\x18\x02 \x01(\v2\x13.maille.link.OpenedH\x00R\x06opened\x120\n" +
@@ -1253,20 +1159,19 @@ const file_link_control_proto_rawDesc = "" +
 	"\x05clock\x18\x06 \x01(\v2\x12.maille.link.ClockH\x00R\x05clock\x12-\n" +
 	"\x06closed\x18\a \x01(\v2\x13.maille.link.ClosedH\x00R\x06closed\x12/\n" +
 	"\x05stats\x18\b \x01(\v2\x17.maille.link.TrackStatsH\x00R\x05stats\x12*\n" +
-	"\x05lanes\x18\t \x01(\v2\x12.maille.link.LanesH\x00R\x05lanes\x12*\n" +
 	"\x05ended\x18\n" +
 	" \x01(\v2\x12.maille.link.EndedH\x00R\x05ended\x120\n" +
 	"\astalled\x18\v \x01(\v2\x14.maille.link.StalledH\x00R\astalledB\x06\n" +
-	"\x04body\"\x81\x01\n" +
+	"\x04bodyJ\x04\b\t\x10\n" +
+	"\"\x81\x01\n" +
 	"\x06Demand\x12\x16\n" +
 	"\x06handle\x18\x01 \x01(\rR\x06handle\x12+\n" +
 	"\x05track\x18\x02 \x01(\v2\x15.maille.link.TrackRefR\x05track\x12\x16\n" +
 	"\x06layers\x18\x03 \x01(\rR\x06layers\x12\x1a\n" +
-	"\bwatchers\x18\x04 \x01(\rR\bwatchers\"F\n" +
+	"\bwatchers\x18\x04 \x01(\rR\bwatchers\"4\n" +
 	"\bTrackRef\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
-	"\x06sender\x18\x03 \x01(\tR\x06sender\" \n" +
+	"\x02id\x18\x02 \x01(\tR\x02idJ\x04\b\x03\x10\x04\" \n" +
 	"\x06Opened\x12\x16\n" +
 	"\x06handle\x18\x01 \x01(\rR\x06handle\"9\n" +
 	"\aRefused\x12\x16\n" +
@@ -1297,9 +1202,7 @@ const file_link_control_proto_rawDesc = "" +
 	"\x06handle\x18\x01 \x01(\rR\x06handle\x12\x18\n" +
 	"\apackets\x18\x02 \x01(\x04R\apackets\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\x12\x12\n" +
-	"\x04shed\x18\x04 \x01(\x04R\x04shed\"!\n" +
-	"\x05Lanes\x12\x12\n" +
-	"\x04want\x18\x01 \x01(\rR\x04wantJ\x04\b\x02\x10\x03B\x1aZ\x18maille/proto/link;linkpbb\x06proto3"
+	"\x04shed\x18\x04 \x01(\x04R\x04shedB\x1aZ\x18maille/proto/link;linkpbb\x06proto3"
 
 var (
 	file_link_control_proto_rawDescOnce sync.Once
@@ -1314,7 +1217,7 @@ func file_link_control_proto_rawDescGZIP() []byte {
 }
 
 var file_link_control_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_link_control_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_link_control_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_link_control_proto_goTypes = []any{
 	(Hello_Kind)(0),    // 0: maille.link.Hello.Kind
 	(*Hello)(nil),      // 1: maille.link.Hello
@@ -1331,7 +1234,6 @@ var file_link_control_proto_goTypes = []any{
 	(*Closed)(nil),     // 12: maille.link.Closed
 	(*Ended)(nil),      // 13: maille.link.Ended
 	(*TrackStats)(nil), // 14: maille.link.TrackStats
-	(*Lanes)(nil),      // 15: maille.link.Lanes
 }
 var file_link_control_proto_depIdxs = []int32{
 	0,  // 0: maille.link.Hello.kind:type_name -> maille.link.Hello.Kind
@@ -1343,15 +1245,14 @@ var file_link_control_proto_depIdxs = []int32{
 	10, // 6: maille.link.Control.clock:type_name -> maille.link.Clock
 	12, // 7: maille.link.Control.closed:type_name -> maille.link.Closed
 	14, // 8: maille.link.Control.stats:type_name -> maille.link.TrackStats
-	15, // 9: maille.link.Control.lanes:type_name -> maille.link.Lanes
-	13, // 10: maille.link.Control.ended:type_name -> maille.link.Ended
-	11, // 11: maille.link.Control.stalled:type_name -> maille.link.Stalled
-	5,  // 12: maille.link.Demand.track:type_name -> maille.link.TrackRef
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	13, // 9: maille.link.Control.ended:type_name -> maille.link.Ended
+	11, // 10: maille.link.Control.stalled:type_name -> maille.link.Stalled
+	5,  // 11: maille.link.Demand.track:type_name -> maille.link.TrackRef
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_link_control_proto_init() }
@@ -1368,7 +1269,6 @@ func file_link_control_proto_init() {
 		(*Control_Clock)(nil),
 		(*Control_Closed)(nil),
 		(*Control_Stats)(nil),
-		(*Control_Lanes)(nil),
 		(*Control_Ended)(nil),
 		(*Control_Stalled)(nil),
 	}
@@ -1378,7 +1278,7 @@ func file_link_control_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_link_control_proto_rawDesc), len(file_link_control_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   15,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -67,16 +67,9 @@
 //
 // # Extensions of the built-in page
 //
-// page.proto defines them. They need three parties of a release after v1.3.0, because an older entry node drops unknown
-// fields and messages from requests, although it keeps those of binary responses. Each signalling connection therefore
-// negotiates them anew:
-//
-//  1. The page adds page_messages=1 to its URL.
-//  2. The entry node copies that to ClientInfo.page_messages. An older one ignores the parameter.
-//  3. The media node replies with ServerInfo.page_features. An older one ignores the field.
-//
-// Without that reply, both sides use the spelling of package pagev130, which nodes always accept. Other clients receive
-// neither form, in protobuf or in JSON. names.go lists the attributes and data topics.
+// page.proto defines them. The media node lists those on offer in ServerInfo.page_features. A node of v1.4.0 only does so
+// if the page adds page_messages=1 to its URL, which the entry node copies to ClientInfo.page_messages. Other clients
+// receive none of these messages, in protobuf or in JSON. names.go lists the attributes and data topics.
 //
 // # Sids
 //

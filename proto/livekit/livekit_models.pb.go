@@ -1402,7 +1402,7 @@ type ClientInfo struct {
 	OtherSdks      string                  `protobuf:"bytes,11,opt,name=other_sdks,json=otherSdks,proto3" json:"other_sdks,omitempty"`                 // comma-separated list of "name:version"
 	ClientProtocol int32                   `protobuf:"varint,12,opt,name=client_protocol,json=clientProtocol,proto3" json:"client_protocol,omitempty"` // 0, 1 or 2
 	Capabilities   []ClientInfo_Capability `protobuf:"varint,13,rep,packed,name=capabilities,proto3,enum=livekit.ClientInfo_Capability" json:"capabilities,omitempty"`
-	PageMessages   bool                    `protobuf:"varint,1000,opt,name=page_messages,json=pageMessages,proto3" json:"page_messages,omitempty"` // the built-in page and its entry node know the messages of page.proto
+	PageMessages   bool                    `protobuf:"varint,1000,opt,name=page_messages,json=pageMessages,proto3" json:"page_messages,omitempty"` // a media node of v1.4.0 needs it to use the messages of page.proto
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2427,7 +2427,7 @@ type ServerInfo struct {
 	NodeId        string                 `protobuf:"bytes,5,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"` // starts with "ND_"
 	DebugInfo     string                 `protobuf:"bytes,6,opt,name=debug_info,json=debugInfo,proto3" json:"debug_info,omitempty"`
 	AgentProtocol int32                  `protobuf:"varint,7,opt,name=agent_protocol,json=agentProtocol,proto3" json:"agent_protocol,omitempty"` // version of the agent worker protocol
-	PageFeatures  *PageFeatures          `protobuf:"bytes,1000,opt,name=page_features,json=pageFeatures,proto3" json:"page_features,omitempty"`  // only in reply to ClientInfo.page_messages
+	PageFeatures  *PageFeatures          `protobuf:"bytes,1000,opt,name=page_features,json=pageFeatures,proto3" json:"page_features,omitempty"`  // only for the built-in page
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -12,7 +12,7 @@ func SetNode(p *ParticipantInfo, name string) {
 	p.ProtoReflect().SetUnknown(protowire.AppendString(protowire.AppendTag(nil, NodeField, protowire.BytesType), name))
 }
 
-// NodeOf returns the NodeField of p, or "" if it is absent. Older nodes do not set it.
+// NodeOf returns the NodeField of p, or "" if it is absent.
 func NodeOf(p *ParticipantInfo) string {
 	for b := p.ProtoReflect().GetUnknown(); len(b) > 0; {
 		number, kind, n := protowire.ConsumeTag(b)

@@ -30,7 +30,7 @@ type PageFeatures struct {
 	SharedAudio   bool                   `protobuf:"varint,1,opt,name=shared_audio,json=sharedAudio,proto3" json:"shared_audio,omitempty"`    // it accepts a SharedAudioRequest
 	FullRoster    bool                   `protobuf:"varint,2,opt,name=full_roster,json=fullRoster,proto3" json:"full_roster,omitempty"`       // it has listed only a part of a large room; see FullRosterRequest
 	DataReceipts  bool                   `protobuf:"varint,3,opt,name=data_receipts,json=dataReceipts,proto3" json:"data_receipts,omitempty"` // it sends DataReceipts
-	RecordsChat   bool                   `protobuf:"varint,4,opt,name=records_chat,json=recordsChat,proto3" json:"records_chat,omitempty"`    // it adds the page's chat messages to the chat history, so the page uploads no copies
+	RecordsChat   bool                   `protobuf:"varint,4,opt,name=records_chat,json=recordsChat,proto3" json:"records_chat,omitempty"`    // always true; otherwise the page of v1.4.0 uploads copies of its chat messages
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

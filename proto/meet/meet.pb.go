@@ -29,7 +29,7 @@ const (
 	Access_WAITING_ROOM Access = 0
 	Access_LINK         Access = 1
 	Access_SIGNED_IN    Access = 2
-	Access_COLLEAGUES   Access = 3 // earlier releases treat it as WAITING_ROOM
+	Access_COLLEAGUES   Access = 3
 )
 
 // Enum value maps for Access.
@@ -428,7 +428,6 @@ type ChatMessage struct {
 	Role          string                 `protobuf:"bytes,4,opt,name=role,proto3" json:"role,omitempty"`
 	Text          string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
 	SentMs        int64                  `protobuf:"varint,6,opt,name=sent_ms,json=sentMs,proto3" json:"sent_ms,omitempty"` // Unix time
-	Follows       string                 `protobuf:"bytes,7,opt,name=follows,proto3" json:"follows,omitempty"`              // the id of the previous message on the sender's page
 	Deleted       bool                   `protobuf:"varint,8,opt,name=deleted,proto3" json:"deleted,omitempty"`             // by a host; the text is then empty
 	File          string                 `protobuf:"bytes,9,opt,name=file,proto3" json:"file,omitempty"`                    // as in livekit.ChatFileAttribute
 	unknownFields protoimpl.UnknownFields
@@ -505,13 +504,6 @@ func (x *ChatMessage) GetSentMs() int64 {
 		return x.SentMs
 	}
 	return 0
-}
-
-func (x *ChatMessage) GetFollows() string {
-	if x != nil {
-		return x.Follows
-	}
-	return ""
 }
 
 func (x *ChatMessage) GetDeleted() bool {
@@ -888,11 +880,11 @@ type Decision struct {
 	Present   []string               `protobuf:"bytes,2,rep,name=present,proto3" json:"present,omitempty"`                              // the attendees to whom a restriction does not apply
 	MadeMs    int64                  `protobuf:"varint,3,opt,name=made_ms,json=madeMs,proto3" json:"made_ms,omitempty"`                 // Unix time
 	EarlierMs []int64                `protobuf:"varint,4,rep,packed,name=earlier_ms,json=earlierMs,proto3" json:"earlier_ms,omitempty"` // when a lock or a removal was switched on before, oldest first
-	Waiting   bool                   `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`                             // a removal to the waiting room, which earlier releases treat like any other
-	Lasting   bool                   `protobuf:"varint,6,opt,name=lasting,proto3" json:"lasting,omitempty"`                             // a restriction that outlasts an empty room; v1.2.0 lets it lapse
+	Waiting   bool                   `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`                             // a removal to the waiting room
+	Lasting   bool                   `protobuf:"varint,6,opt,name=lasting,proto3" json:"lasting,omitempty"`                             // a restriction that outlasts an empty room
 	Name      string                 `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`                                    // of a removed participant, or the one that a host has given to a caller
 	Group     string                 `protobuf:"bytes,8,opt,name=group,proto3" json:"group,omitempty"`                                  // the ID of the group to which a person is assigned; empty for the main room
-	Home      string                 `protobuf:"bytes,9,opt,name=home,proto3" json:"home,omitempty"`                                    // their own group, while they visit another room; v1.3.0 does not set it
+	Home      string                 `protobuf:"bytes,9,opt,name=home,proto3" json:"home,omitempty"`                                    // their own group, while they visit another room
 	Invited   string                 `protobuf:"bytes,10,opt,name=invited,proto3" json:"invited,omitempty"`                             // the group that a companion is asked to join; group is then empty
 	With      string                 `protobuf:"bytes,11,opt,name=with,proto3" json:"with,omitempty"`                                   // the identity whose device has a companion's audio, or empty
 	// v1.4.0 ignores the remaining fields.
@@ -1245,13 +1237,12 @@ type Groups struct {
 	Choose  bool                   `protobuf:"varint,2,opt,name=choose,proto3" json:"choose,omitempty"`   // participants choose their group
 	Minutes uint32                 `protobuf:"varint,3,opt,name=minutes,proto3" json:"minutes,omitempty"` // of the timer, or 0
 	// The remaining fields are not set in a plan.
-	Round    uint32            `protobuf:"varint,4,opt,name=round,proto3" json:"round,omitempty"`
-	OpenedMs int64             `protobuf:"varint,5,opt,name=opened_ms,json=openedMs,proto3" json:"opened_ms,omitempty"`                                                        // Unix time
-	EndsMs   int64             `protobuf:"varint,6,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`                                                              // 0 without a timer
-	Members  map[string]string `protobuf:"bytes,7,rep,name=members,proto3" json:"members,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the ID of each person's first group, by pseudonym
-	Regions  []string          `protobuf:"bytes,8,rep,name=regions,proto3" json:"regions,omitempty"`                                                                           // the main room's limit, or none
-	// v1.3.0 ignores the remaining fields.
-	MayReturn bool `protobuf:"varint,9,opt,name=may_return,json=mayReturn,proto3" json:"may_return,omitempty"` // participants can go to the main room and back to their group; also in a plan
+	Round     uint32            `protobuf:"varint,4,opt,name=round,proto3" json:"round,omitempty"`
+	OpenedMs  int64             `protobuf:"varint,5,opt,name=opened_ms,json=openedMs,proto3" json:"opened_ms,omitempty"`                                                        // Unix time
+	EndsMs    int64             `protobuf:"varint,6,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`                                                              // 0 without a timer
+	Members   map[string]string `protobuf:"bytes,7,rep,name=members,proto3" json:"members,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the ID of each person's first group, by pseudonym
+	Regions   []string          `protobuf:"bytes,8,rep,name=regions,proto3" json:"regions,omitempty"`                                                                           // the main room's limit, or none
+	MayReturn bool              `protobuf:"varint,9,opt,name=may_return,json=mayReturn,proto3" json:"may_return,omitempty"`                                                     // participants can go to the main room and back to their group; also in a plan
 	// For an interpreter and each of those who need them, by pseudonym: a number that they share.
 	Parties map[string]uint32 `protobuf:"bytes,10,rep,name=parties,proto3" json:"parties,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// Like members, for the companions, who stay in the main room until they accept.
@@ -1473,7 +1464,7 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\x04zone\x18\x02 \x01(\tR\x04zone\x12\x18\n" +
 	"\aminutes\x18\x03 \x01(\rR\aminutes\x12\x16\n" +
 	"\x06repeat\x18\x04 \x01(\tR\x06repeat\x12\x14\n" +
-	"\x05until\x18\x05 \x01(\tR\x05until\"\xd6\x01\n" +
+	"\x05until\x18\x05 \x01(\tR\x05until\"\xc2\x01\n" +
 	"\vChatMessage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x12\n" +
@@ -1481,9 +1472,8 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\x04role\x18\x04 \x01(\tR\x04role\x12\x12\n" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x17\n" +
 	"\asent_ms\x18\x06 \x01(\x03R\x06sentMs\x12\x18\n" +
-	"\afollows\x18\a \x01(\tR\afollows\x12\x18\n" +
 	"\adeleted\x18\b \x01(\bR\adeleted\x12\x12\n" +
-	"\x04file\x18\t \x01(\tR\x04file\"p\n" +
+	"\x04file\x18\t \x01(\tR\x04fileJ\x04\b\a\x10\b\"p\n" +
 	"\x04Stay\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x1b\n" +
 	"\tjoined_ms\x18\x02 \x01(\x03R\bjoinedMs\x12\x17\n" +

@@ -347,7 +347,7 @@ type Poll struct {
 	PublicKey []byte                 `protobuf:"bytes,11,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"` // seals the ballots of a secret vote (RFC 9180)
 	Counts    []uint32               `protobuf:"varint,12,rep,packed,name=counts,proto3" json:"counts,omitempty"`                // by choice, once it is closed
 	Receipts  []*Receipt             `protobuf:"bytes,13,rep,name=receipts,proto3" json:"receipts,omitempty"`                    // of a closed secret vote, sorted
-	// v1.3.0 sets none of the remaining fields.
+	// A stored poll may have none of the remaining fields.
 	Rules *Rules `protobuf:"bytes,14,opt,name=rules,proto3" json:"rules,omitempty"` // of a vote, as they were when it opened
 	// The members of a council who have no ballot.
 	Absent        []*Voter `protobuf:"bytes,15,rep,name=absent,proto3" json:"absent,omitempty"`
@@ -573,7 +573,7 @@ type Voter struct {
 	ProxyFor string                 `protobuf:"bytes,4,opt,name=proxy_for,json=proxyFor,proto3" json:"proxy_for,omitempty"` // the name of the absent member whose ballot it is
 	Voted    bool                   `protobuf:"varint,5,opt,name=voted,proto3" json:"voted,omitempty"`                      // once the vote is closed
 	Choice   uint32                 `protobuf:"varint,6,opt,name=choice,proto3" json:"choice,omitempty"`                    // the same, for a roll call
-	// v1.3.0 sets none of the remaining fields.
+	// A stored poll may have none of the remaining fields.
 	Member        uint32 `protobuf:"varint,7,opt,name=member,proto3" json:"member,omitempty"`                                // the ID of the member whose ballot it is, or 0 without a list of members
 	Address       string `protobuf:"bytes,8,opt,name=address,proto3" json:"address,omitempty"`                               // the list's address for name
 	ProxyAddress  string `protobuf:"bytes,9,opt,name=proxy_address,json=proxyAddress,proto3" json:"proxy_address,omitempty"` // and for proxy_for

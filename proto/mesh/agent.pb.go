@@ -90,7 +90,7 @@ type AgentAnswer struct {
 	Accepted      bool                   `protobuf:"varint,1,opt,name=accepted,proto3" json:"accepted,omitempty"`
 	Terminate     bool                   `protobuf:"varint,2,opt,name=terminate,proto3" json:"terminate,omitempty"` // the job must not be offered to another worker
 	Identity      string                 `protobuf:"bytes,3,opt,name=identity,proto3" json:"identity,omitempty"`    // the agent's participant identity
-	Owner         string                 `protobuf:"bytes,4,opt,name=owner,proto3" json:"owner,omitempty"`          // the value for AgentRun.owner; older releases omit it, because they would never clear it
+	Owner         string                 `protobuf:"bytes,4,opt,name=owner,proto3" json:"owner,omitempty"`          // the value for AgentRun.owner
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -36,7 +36,7 @@ type Data struct {
 	SenderSid    string                 `protobuf:"bytes,6,opt,name=sender_sid,json=senderSid,proto3" json:"sender_sid,omitempty"`
 	Metrics      bool                   `protobuf:"varint,7,opt,name=metrics,proto3" json:"metrics,omitempty"`    // only for participants that may subscribe to metrics
 	Subtitle     bool                   `protobuf:"varint,15,opt,name=subtitle,proto3" json:"subtitle,omitempty"` // only for participants that may subscribe to tracks
-	Aside        bool                   `protobuf:"varint,16,opt,name=aside,proto3" json:"aside,omitempty"`       // not for a webinar's audience, see disclosure.Aside; v1.2.0 ignores it
+	Aside        bool                   `protobuf:"varint,16,opt,name=aside,proto3" json:"aside,omitempty"`       // not for a webinar's audience, see disclosure.Aside
 	// Everyone knew of the sender anyway. A replay after they have joined the audience must not show them again.
 	OnStage bool `protobuf:"varint,17,opt,name=on_stage,json=onStage,proto3" json:"on_stage,omitempty"`
 	// Identifies the log of the node that accepted the packet. It is chosen at random each time the
@@ -663,7 +663,6 @@ func (x *Cursor) GetNumbers() map[uint64]uint64 {
 }
 
 // Lets nodes repair each other's logs of reliable packets, and continue each other's sessions.
-// Older releases ignore it.
 type DataSync struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The newest packets that the sender can supply. It replaces the previous offer.

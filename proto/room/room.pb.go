@@ -96,7 +96,7 @@ type RoomMessage struct {
 	Epoch   uint64 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	// The sender only keeps a copy of the room's state. It has no participants and needs no media.
 	Standby bool `protobuf:"varint,12,opt,name=standby,proto3" json:"standby,omitempty"`
-	// The sender keeps tombstones and answers Confirm. Older releases do neither.
+	// Always true. A node of v1.4.0 keeps no copy of its records on a node that omits it.
 	Confirms bool `protobuf:"varint,13,opt,name=confirms,proto3" json:"confirms,omitempty"`
 	// Types that are valid to be assigned to Body:
 	//
@@ -504,10 +504,9 @@ type Roster struct {
 	// A livekit.DisconnectReason for each identity in gone.
 	GoneReasons []int32 `protobuf:"varint,4,rep,packed,name=gone_reasons,json=goneReasons,proto3" json:"gone_reasons,omitempty"`
 	// A snapshot that is too large for one message continues in deltas. more is set in every part
-	// but the last. Older releases ignore it, and apply each part when it arrives.
+	// but the last.
 	More bool `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`
 	// Another node has taken over the sessions in gone, and its report may arrive after this one.
-	// Older releases ignore it.
 	TakenOver bool `protobuf:"varint,6,opt,name=taken_over,json=takenOver,proto3" json:"taken_over,omitempty"`
 	// In a delta: the sessions that the sender has just ended or given up. In a snapshot: those that
 	// it remembers, whichever node served them.
@@ -606,12 +605,11 @@ type Member struct {
 	JoinedNs int64         `protobuf:"varint,3,opt,name=joined_ns,json=joinedNs,proto3" json:"joined_ns,omitempty"`
 	Tracks   []*TrackFacts `protobuf:"bytes,4,rep,name=tracks,proto3" json:"tracks,omitempty"`
 	Hidden   bool          `protobuf:"varint,5,opt,name=hidden,proto3" json:"hidden,omitempty"`
-	// Who may subscribe to this participant's tracks. If absent, everyone may. Older nodes treat an
-	// empty permission the same way.
+	// Who may subscribe to this participant's tracks. If absent, everyone may.
 	Permission *livekit.SubscriptionPermission `protobuf:"bytes,6,opt,name=permission,proto3" json:"permission,omitempty"`
 	// Names of other rooms in which the participant also appears (LiveKit's ForwardParticipant).
 	Forwards []string `protobuf:"bytes,7,rep,name=forwards,proto3" json:"forwards,omitempty"`
-	// Absent for participants without a client, and if the owner runs an older release.
+	// Absent for participants without a client.
 	History       *History `protobuf:"bytes,8,opt,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1242,7 +1240,7 @@ func (x *SnapshotRequest) GetRecall() bool {
 // The reply to a SnapshotRequest with answer set, from a node that does not serve the room.
 type NotServed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	CanStandBy    bool                   `protobuf:"varint,1,opt,name=can_stand_by,json=canStandBy,proto3" json:"can_stand_by,omitempty"` // false for older releases
+	CanStandBy    bool                   `protobuf:"varint,1,opt,name=can_stand_by,json=canStandBy,proto3" json:"can_stand_by,omitempty"` // always true; a node of v1.4.0 recruits no other standby
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -213,7 +213,7 @@ func (x *ListResponse) GetCoverage() *Coverage {
 type Coverage struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Unreachable []string               `protobuf:"bytes,1,rep,name=unreachable,proto3" json:"unreachable,omitempty"` // nodes that did not answer, or cannot read their history
-	Unsupported []string               `protobuf:"bytes,2,rep,name=unsupported,proto3" json:"unsupported,omitempty"` // nodes that run a release without session history
+	Unsupported []string               `protobuf:"bytes,2,rep,name=unsupported,proto3" json:"unsupported,omitempty"` // always empty; the fields of --json output are stable
 	Disabled    []string               `protobuf:"bytes,3,rep,name=disabled,proto3" json:"disabled,omitempty"`       // nodes with history turned off
 	// Regions that withheld sessions, because their rooms do not allow the region of the queried node. Query a node there.
 	WithheldRegions []string `protobuf:"bytes,4,rep,name=withheld_regions,json=withheldRegions,proto3" json:"withheld_regions,omitempty"`

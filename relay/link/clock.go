@@ -20,9 +20,7 @@ type peerClock struct {
 const clockSamples = 3
 
 func (s *Session) sendTime() {
-	if !s.legacy {
-		s.lanes.control.trySend(wire.AppendTime(newDatagram(), s.endpoint.cfg.Now().UnixMicro()))
-	}
+	s.lanes.control.trySend(wire.AppendTime(newDatagram(), s.endpoint.cfg.Now().UnixMicro()))
 }
 
 // handleTime processes the peer's time. waited is how long ago the kernel received it.
@@ -39,8 +37,8 @@ func (s *Session) handleTime(b []byte, waited time.Duration) error {
 	return nil
 }
 
-// ClockOffset returns how far the peer's wall clock is ahead of this node's. Releases before v1.2.0 do not send their
-// time.
+// ClockOffset returns how far the peer's wall clock is ahead of this node's. It is unknown until the peer's time
+// has arrived.
 func (s *Session) ClockOffset() (offset time.Duration, known bool) {
 	c := &s.clock
 	c.mu.Lock()

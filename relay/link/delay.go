@@ -32,9 +32,6 @@ const (
 
 // measure sends a measurement.
 func (d *delay) measure(via *lane, now int64) {
-	if d.s.legacy {
-		return
-	}
 	stamp := d.s.lanes.control.conn.LastSent() // lane 0 has the same addresses
 	m := wire.Transit{Packet: stamp.Packet, Sent: stamp.At, Yours: d.transit.Swap(0)}
 	if d.stamped.Swap(stamp.Packet) == stamp.Packet {

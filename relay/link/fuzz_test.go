@@ -70,14 +70,13 @@ func FuzzControl(f *testing.F) {
 		}
 		f.Add(b)
 	}
-	ref := &linkpb.TrackRef{Room: "r", Id: "TR_v", Sender: "a"}
+	ref := &linkpb.TrackRef{Room: "r", Id: "TR_v"}
 	open := &linkpb.Control{Body: &linkpb.Control_Demand{Demand: &linkpb.Demand{Handle: 3, Track: ref, Layers: 0xfff}}}
 	seed(open, &linkpb.Control{Body: &linkpb.Control_Keyframe{Keyframe: &linkpb.Keyframe{Handle: 3, Spatial: 2}}},
 		&linkpb.Control{Body: &linkpb.Control_Resend{Resend: &linkpb.Resend{Handle: 3, Seqs: []uint32{1, 70000}}}},
 		&linkpb.Control{Body: &linkpb.Control_Closed{Closed: &linkpb.Closed{Handle: 3}}})
 	seed(open, open)
 	seed(&linkpb.Control{Body: &linkpb.Control_Clock{Clock: &linkpb.Clock{Handle: 1, Spatial: 9}}},
-		&linkpb.Control{Body: &linkpb.Control_Lanes{Lanes: &linkpb.Lanes{Want: 1 << 31}}},
 		&linkpb.Control{Body: &linkpb.Control_Ended{Ended: &linkpb.Ended{Handle: 1}}})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		s := bareSession(t)

@@ -89,8 +89,7 @@ func (e *Endpoint) handshake(conn *quic.Conn) {
 	}
 	answer := func() error {
 		return writeMessage(stream, &linkpb.Welcome{
-			Name: e.cfg.Self, Version: version, Session: hello.Session, OneConnection: true, FecInQuic: true,
-			Lanes: maxLanes,
+			Name: e.cfg.Self, Version: version, Session: hello.Session, FecInQuic: true, Lanes: maxLanes,
 		})
 	}
 	if hello.Kind == linkpb.Hello_KIND_LANE {
@@ -102,7 +101,7 @@ func (e *Endpoint) handshake(conn *quic.Conn) {
 		}
 		return
 	}
-	s := newSession(e, hello.Name, hello.Session, peerConn{conn, stream, hello.Lanes, hello.FecInQuic}, false)
+	s := newSession(e, hello.Name, hello.Session, peerConn{conn, stream, hello.Lanes}, false)
 	switch err := e.admit(s); {
 	case errors.Is(err, errBusy):
 		e.refuse(conn, refusedBusy)
@@ -155,8 +154,7 @@ func (e *Endpoint) readHello(conn *quic.Conn) (*quic.Stream, *linkpb.Hello, refu
 type peerConn struct {
 	conn   *quic.Conn
 	stream *quic.Stream
-	lanes  uint32 // how many lanes the peer supports; 0 for a release before v1.2.0, which supports one
-	fec    bool   // the peer accepts parity
+	lanes  uint32 // how many lanes the peer supports
 }
 
 // dial opens one connection and exchanges hello and welcome on it. It completes the hello with what this node supports.
@@ -181,7 +179,7 @@ func (e *Endpoint) dial(
 		_ = conn.CloseWithError(codeRefused, "")
 		return peerConn{}, fmt.Errorf("link: handshake with %s: %w", peer, err)
 	}
-	return peerConn{conn, stream, answer.Lanes, answer.FecInQuic}, nil
+	return peerConn{conn, stream, answer.Lanes}, nil
 }
 
 func (e *Endpoint) sendHello(
@@ -196,7 +194,7 @@ func (e *Endpoint) sendHello(
 		return nil, nil, err
 	}
 	hello.VersionMin, hello.VersionMax, hello.Name = version, version, e.cfg.Self
-	hello.OneConnection, hello.FecInQuic, hello.Lanes = true, true, maxLanes
+	hello.FecInQuic, hello.Lanes = true, maxLanes
 	if err := writeMessage(stream, hello); err != nil {
 		return nil, nil, err
 	}

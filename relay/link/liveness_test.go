@@ -60,18 +60,19 @@ func TestDownAfterASecondOfSilence(t *testing.T) {
 }
 
 // If all probes and their replies are lost, QUIC's own packets still show that the peer is alive. Delay measurements
-// are disabled because they would also show that.
+// and the time are lost too, because they would also show that.
 func TestQUICPacketsKeepSessionAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: 5 * ms})
 		defer p.stop()
-		for _, n := range []*node{p.a, p.b} {
-			locked(&n.mu, func() { n.onUp = func(s *Session) { s.legacy = true } })
-		}
 		p.sessions(t)
 		settle(2 * time.Second)
 		probe := len(wire.AppendProbe(nil, wire.TypeProbe, 0)) + path.Overhead
-		p.Drop(func(_, _ netip.AddrPort, b []byte) bool { return len(b) == probe })
+		clock := len(wire.AppendTime(nil, 0)) + path.Overhead
+		transit := len(wire.AppendTransit(nil, wire.Transit{})) + path.Overhead
+		p.Drop(func(_, _ netip.AddrPort, b []byte) bool {
+			return len(b) == probe || len(b) == clock || len(b) >= transit
+		})
 		settle(10 * time.Second)
 		if _, downs := p.a.counts(); downs != 0 {
 			t.Errorf("down %d times", downs)

@@ -13,7 +13,7 @@ import (
 // parity is a session's forward error correction. It protects the datagrams that contain video or repairs. Audio cannot
 // wait for parity, and has its own redundancy (audiocopies.go). Each lane has its own encoder and decoder.
 type parity struct {
-	accepted  bool          // the peer decodes parity
+	disabled  bool          // only to measure what parity gains
 	ratioBits atomic.Uint64 // the policy's result, as math.Float64bits
 	policy    fec.Policy    // accessed only by the maintain goroutine
 }
@@ -31,7 +31,7 @@ func (s *Session) tuneParity(now int64) {
 		Sent: c.sent.bytes.Load(), Parity: c.parityBytes.Load(), Resent: c.resentBytes.Load(),
 		Demand: math.Float64frombits(c.demand.Load()), Cap: s.sent.RateCap(),
 	}, now)
-	if !s.parity.accepted {
+	if s.parity.disabled {
 		ratio = 0
 	}
 	s.parity.ratioBits.Store(math.Float64bits(ratio))

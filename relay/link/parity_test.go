@@ -10,48 +10,12 @@ import (
 	"maille/relay"
 	"maille/relay/track"
 	"maille/relay/wire"
-
-	linkpb "maille/proto/link"
 )
-
-func TestParityIsNegotiated(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p := newPair(t, overseas)
-		defer p.stop()
-		if a, b := p.sessions(t); !a.parity.accepted || !b.parity.accepted {
-			t.Errorf("accepted by the dialed node: %t, by the dialing node: %t", a.parity.accepted, b.parity.accepted)
-		}
-
-		p.a.Forget("b")
-		settle(time.Second)
-		to, _ := resolve(t.Context(), "10.0.0.2:7883")
-		conn, err := p.a.sockets.shared.Transport.Dial(t.Context(), to, p.a.cfg.TLS.ClientTLS("b", ALPN), plainQUIC)
-		if err != nil {
-			t.Fatal(err)
-		}
-		stream, err := conn.OpenStream()
-		if err != nil {
-			t.Fatal(err)
-		}
-		released := &linkpb.Hello{
-			Kind: linkpb.Hello_KIND_CONTROL, VersionMin: 1, VersionMax: 1, Name: "a",
-			OneConnection: true,
-		}
-		if err := writeMessage(stream, released); err != nil {
-			t.Fatal(err)
-		}
-		settle(500 * ms)
-		if s := p.b.Session("a"); s == nil || s.parity.accepted {
-			t.Error("want a session without parity for a peer that does not announce it")
-		}
-	})
-}
 
 // bareParityLink returns two sessions without a network, and the ends of a video stream between them. The sender has
 // unlimited credit for parity. Its datagrams stay in its lane.
 func bareParityLink(t *testing.T) (from, to *Session, o *outStream, got *sink) {
 	from, to = bareSession(t), bareSession(t)
-	from.parity.accepted = true
 	from.parity.ratioBits.Store(math.Float64bits(1000))
 	here, got := track.New("TR_v", relay.Video, ""), new(sink)
 	here.Attach(got, relay.AllLayers)

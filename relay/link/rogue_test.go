@@ -63,7 +63,7 @@ func (r *rogue) dial(kind linkpb.Hello_Kind) (*quic.Conn, *quic.Stream, error) {
 	return conn, stream, readMessage(stream, maxHello, new(linkpb.Welcome))
 }
 
-// connect starts a session with a separate media connection, like a legacy node.
+// connect starts a session with a separate media connection.
 func (r *rogue) connect() {
 	var err error
 	r.session++
@@ -88,7 +88,7 @@ func (r *rogue) send(b []byte) error { return r.media.SendDatagram(b) }
 
 func demandFor(handle int, room, id string) *linkpb.Control {
 	return &linkpb.Control{Body: &linkpb.Control_Demand{Demand: &linkpb.Demand{
-		Handle: uint32(handle), Track: &linkpb.TrackRef{Room: room, Id: id, Sender: "a"}, Layers: uint32(relay.AllLayers),
+		Handle: uint32(handle), Track: &linkpb.TrackRef{Room: room, Id: id}, Layers: uint32(relay.AllLayers),
 	}}}
 }
 

@@ -111,7 +111,7 @@ func (s *Session) tuneRoute(now int64, probing bool) {
 	// If only the direction to the peer has failed, its own probes still arrive.
 	unheard := now-s.lanes.control.echoedAt.Load() > int64(probeInterval)+lateEcho
 	switch {
-	case (silent || unheard) && !s.legacy:
+	case silent || unheard:
 		router.Suspect(s.peer)
 	case probing:
 		peerDetours := router.Linked(s.peer, addrPort(s.conn.RemoteAddr()), s.RTT())
@@ -119,13 +119,13 @@ func (s *Session) tuneRoute(now int64, probing bool) {
 		s.routing.detoured.Store(detoured)
 		s.routing.directFor.Store(lasted(s.routing.directFor.Load(), !detoured && !peerDetours))
 	}
-	if probing && !s.legacy {
+	if probing {
 		s.reportTraffic(now)
 	}
 	if probes := s.routing.probes.Load(); probes >= lossSamples {
 		s.routing.probes.Store(0)
 		echoes := s.routing.echoes.Swap(0)
-		if probes-echoes >= lostProbes && !s.legacy {
+		if probes-echoes >= lostProbes {
 			router.Lossy(s.peer)
 		}
 	}

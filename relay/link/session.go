@@ -21,7 +21,6 @@ type Session struct {
 	peer     string
 	id       uint64
 	dialer   bool // this node dialed, because its name sorts first
-	legacy   bool // the peer's release does not understand wire.TypeTransit, nor wire.TypeTails inside QUIC
 	remote   net.Addr
 
 	conn    *quic.Conn // the control connection
@@ -74,7 +73,6 @@ func newSession(e *Endpoint, peer string, id uint64, g peerConn, dialer bool) *S
 	s.liveness.lastReceived.Store(relay.Now())
 	s.lanes.control, s.lanes.limit = newLane(s, conn), int(min(max(g.lanes, 1), maxLanes))
 	s.sent.StartSmall()
-	s.legacy, s.parity.accepted = g.lanes == 0, g.fec
 	return s
 }
 
@@ -94,8 +92,8 @@ func (s *Session) init() {
 // Peer returns the name of the peer node.
 func (s *Session) Peer() string { return s.peer }
 
-// RTT returns the smoothed network round-trip time, or 0 before the first reply. If the peer runs an older
-// release, the value includes the processing time on both nodes.
+// RTT returns the smoothed network round-trip time, or 0 before the first reply. Until the first delay
+// measurement, the value includes the processing time on both nodes.
 func (s *Session) RTT() time.Duration {
 	if path := s.delay.rtt.Load(); path != 0 {
 		return time.Duration(path)

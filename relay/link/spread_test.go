@@ -42,8 +42,6 @@ func TestChooseLanes(t *testing.T) {
 		"quiet again": {laneCount{1, 0}, laneSet{[]int{0, 1, 2, 3}, []int{4}}, laneSet{[]int{0}, []int{}}},
 		"congested":   {laneCount{1, 1}, laneSet{[]int{0, 1, 2, 3}, []int{4}}, laneSet{[]int{0}, []int{4}}},
 		"firewall":    {laneCount{4, 1}, laneSet{[]int{0, 1, 2, 3, 4}, nil}, laneSet{[]int{0, 1, 2, 3, 4}, nil}},
-		// v1.3.0 dials each additional lane from a port of its own.
-		"v1.3.0 dials": {laneCount{4, 1}, laneSet{[]int{0}, []int{1, 2}}, laneSet{[]int{0}, []int{1}}},
 	} {
 		if got := c.count.choose(c.open); !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)

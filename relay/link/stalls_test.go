@@ -83,10 +83,10 @@ func (v *viewing) stalls(from, to int) (n int) {
 
 // call is some cameras and one microphone that cross a link.
 type call struct {
-	path    conditions
-	cameras int
-	seconds int
-	oldPeer bool // the receiver has not announced forward error correction
+	path     conditions
+	cameras  int
+	seconds  int
+	noParity bool
 }
 
 type callResult struct {
@@ -102,8 +102,8 @@ func (c call) run(t *testing.T) (r callResult) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: c.path.Delay})
 		defer p.stop()
-		if c.oldPeer {
-			locked(&p.a.mu, func() { p.a.onUp = func(s *Session) { s.parity.accepted = false } })
+		if c.noParity {
+			locked(&p.a.mu, func() { p.a.onUp = func(s *Session) { s.parity.disabled = true } })
 		}
 		a, b := p.sessions(t)
 		var wg sync.WaitGroup
@@ -185,7 +185,7 @@ func TestParityIsSentOnlyWhereItHelps(t *testing.T) {
 		"long lossy path": {call{path: overseasBursty}, true},
 		"clean path":      {call{path: overseas}, false},
 		"short path":      {call{path: conditions{Delay: 5 * ms, Loss: .05}}, false},
-		"old peer":        {call{path: overseasBursty, oldPeer: true}, false},
+		"without parity":  {call{path: overseasBursty, noParity: true}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.cameras, c.seconds = 2, 1
@@ -207,7 +207,7 @@ func TestStallTable(t *testing.T) {
 		for _, cameras := range []int{1, 4, 20} {
 			for _, parity := range []bool{false, true} {
 				t.Run(fmt.Sprintf("loss=%v,cameras=%d,parity=%t", path.Loss, cameras, parity), func(t *testing.T) {
-					call{path: path, cameras: cameras, seconds: 60 * *stallMinutes / cameras, oldPeer: !parity}.run(t)
+					call{path: path, cameras: cameras, seconds: 60 * *stallMinutes / cameras, noParity: !parity}.run(t)
 				})
 			}
 		}

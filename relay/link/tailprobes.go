@@ -27,7 +27,7 @@ type tailProbes struct {
 // noteTail schedules probes if the frame ends a video frame.
 func (l *lane) noteTail(f *wire.Frame, now int64) {
 	p := &l.tails
-	if !f.Marker || !l.hasParity() || l.s.legacy || p.count == len(p.tails) {
+	if !f.Marker || !l.hasParity() || p.count == len(p.tails) {
 		return
 	}
 	if p.count == 0 {

@@ -2,7 +2,6 @@ package link
 
 import (
 	"context"
-	"errors"
 	"net"
 
 	"github.com/quic-go/quic-go"
@@ -11,14 +10,9 @@ import (
 // maxTunnels limits the tunnels that a peer has open. Raft needs up to five, and gRPC one.
 const maxTunnels = 32
 
-var errNoTunnels = errors.New("link: the peer's release does not accept tunnels")
-
 // Tunnel opens a byte stream to the peer's Config.Tunnel. It replaces a TCP connection while the network only works
 // through a detour, and ends with the session.
 func (s *Session) Tunnel(ctx context.Context) (net.Conn, error) {
-	if s.legacy {
-		return nil, errNoTunnels
-	}
 	stream, err := s.conn.OpenStreamSync(ctx)
 	if err != nil {
 		return nil, err

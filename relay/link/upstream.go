@@ -77,15 +77,11 @@ func (s *Session) Pull(ref TrackRef, into *track.Track) *Upstream {
 		return u
 	}
 	s.control.add(&linkpb.Control{Body: &linkpb.Control_Demand{Demand: &linkpb.Demand{
-		Handle: uint32(u.handle), Track: ref.message(s.endpoint.cfg.Self),
+		Handle: uint32(u.handle), Track: &linkpb.TrackRef{Room: ref.Room, Id: string(ref.ID)},
 	}}})
 	into.SetMonitor(s.endpoint.cfg.Faults)
 	into.SetSource(u)
 	return u
-}
-
-func (r TrackRef) message(sender string) *linkpb.TrackRef {
-	return &linkpb.TrackRef{Room: r.Room, Id: string(r.ID), Sender: sender}
 }
 
 // Done is closed when the stream has ended.

@@ -21,14 +21,12 @@ const (
 	TypeProbe  Type = 4 // liveness probe; the reply is TypeEcho
 	TypeEcho   Type = 5
 	TypePadded Type = 6 // a bundle followed by padding that ends with its two-byte length
-	// Releases before v1.2.0 use the types 7 to 9, but only outside QUIC.
+	// The types 7 to 9 are reserved.
 
-	// These types are sent only to peers that have announced forward error correction.
 	TypeProtected Type = 10 // a bundle followed by its two-byte index
 	TypeParity    Type = 11
 	TypeTails     Type = 12 // tail loss probe
 
-	// These types are sent only to peers that have announced their number of lanes.
 	TypeTransit Type = 13 // path delay measurement
 	TypeTime    Type = 14 // the sender's wall clock
 )

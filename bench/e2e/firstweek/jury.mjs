@@ -44,7 +44,6 @@ async function start(ctx, browser) {
   const { tested, other, hostURL, deployment, meeting } = await setUp(ctx, browser, "link", cluster);
   const guestURL = deployment.served.nodes.lyon.page + meeting.guest;
   ctx.chair = await join(await arrive(ctx, other, "chair", hostURL));
-  ctx.chair.on("request", (r) => { ctx.uploaded ||= r.url().endsWith("/rtc/chat") && r.method() === "POST"; });
   await press(ctx.chair, "#people-toggle");
   ctx.candidate = await join(await arrive(ctx, tested, "candidate", guestURL));
   ctx.allowed = [];
@@ -90,7 +89,6 @@ async function remove(ctx) {
   await press(ctx.candidate, "#rejoin", "#go");
   await welcome(ctx, "the result");
   assert((await chatOf(ctx.chair)).match(/vote/g).length === 3, "the chair lacks a part of the chat");
-  assert(!ctx.uploaded, "the page has uploaded a copy of a message");
 }
 
 async function adjourn(ctx) {

@@ -132,7 +132,7 @@ async function useOwnImage(ctx) {
 
 async function chooseByKeyboard(ctx) {
   const user = await visitInFrench(ctx, "keyboard", ctx.office.meeting.guest), { page } = user;
-  await page.evaluate(() => localStorage.setItem("maille.camera-filter", "on")); // as release v1.3.0 stores it
+  await page.evaluate(() => localStorage.setItem("maille.camera-filter", "on")); // on, without a stored background
   const downloads = [];
   page.on("request", (request) => request.url().includes("/m/backgrounds/") && downloads.push(request.url()));
   await page.reload();

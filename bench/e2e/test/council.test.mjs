@@ -103,9 +103,8 @@ test("a node that is behind neither brings back an earlier poll nor reopens this
   assert.equal(polls.state.current.state, "closed");
 });
 
-test("an electorate starts as the previous one, or else with those who are identified", () => {
+test("an electorate starts as the server's proposal", () => {
   const people = ["user", "guest", "phone"].map((kind) => ({ id: kind, name: kind, kind }));
-  assert.deepEqual(new Electorate({ people, voters: [], proxies: [] }).request.voters, ["user"]);
   const proxies = [{ for: "Ada", holder: "guest" }, { for: "Bob", holder: "absent" }];
   const electorate = new Electorate({ people, voters: ["phone", "absent"], proxies });
   electorate.update(setVoter, "guest", true);
@@ -166,14 +165,13 @@ test("a secret vote only closes without a warning if the server has all its ball
   assert.deepEqual([await polls.agenda.closeIfSafe(shown), client.takePosts()], [undefined, [["/polls/v/close", {}]]]);
 });
 
-test("a poll that is opened in a group stays there by default, unless an older node would not keep it there", () => {
-  const termsOf = (kind, place, upgraded = true) => {
-    const terms = new Terms({ kind }, place, upgraded);
+test("a poll that is opened in a group stays there by default", () => {
+  const termsOf = (kind, place) => {
+    const terms = new Terms({ kind }, place);
     return [terms.state.audience, terms.audiences.join()];
   };
   assert.deepEqual(termsOf("secret", { groupsOpen: true, inGroup: true }), ["room", "everyone,room,voters"]);
   assert.deepEqual(termsOf("quick", { groupsOpen: true }), ["everyone", "everyone,room"]);
-  assert.deepEqual(termsOf("secret", { groupsOpen: true, inGroup: true }, false), ["everyone", "everyone"]);
 });
 
 test("the clerk's votes are those of members in the room who have not voted", () => {

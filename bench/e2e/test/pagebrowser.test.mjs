@@ -73,17 +73,14 @@ test("tracks that the node rejects are closed, and the first m-line keeps the tr
   assert.deepEqual([browser.live("audio"), browser.live("video"), controller.state.inputs.camera.problem], [[], [], "trackRefused"]);
 });
 
-test("chat waits for a receipt, unless the node is too old to send any", async (t) => {
+test("chat waits for a receipt", async (t) => {
   const { browser, session, deliveries } = await joinCall(t);
-  const receipt = (requestId) => browser.socket.say({ requestResponse: { requestId, message: "data" } });
-  session.deliver("old node", [{}]);
-  assert.deepEqual(deliveries.splice(0), ["old node"]);
-  receipt(0);
-  session.deliver("new node", [{}, {}]);
+  const receipt = (sequence) => browser.socket.say({ dataReceipt: { sequence } });
+  session.deliver("two packets", [{}, {}]);
   receipt(session.data.sequence - 1);
   assert.deepEqual(deliveries, []);
   receipt(session.data.sequence);
-  assert.deepEqual(deliveries, ["new node"]);
+  assert.deepEqual(deliveries, ["two packets"]);
 });
 
 test("negotiation continues after a failure, and a change waits for the answer", async (t) => {

@@ -152,25 +152,24 @@ test("a message is too long if another page would cut it", () => {
   assert.deepEqual(pastes.map(excessOf), [0, 3, 0, 0, 1]);
 });
 
-test("a new session sends the messages without a receipt again, dated by their first attempt", () => {
+test("a new session sends the messages without a receipt again", () => {
   const packets = [], receipts = [];
   const outbox = new Outbox((packet) => packets.push(packet), (receipt) => receipts.push(receipt));
-  const say = (id, now) => {
+  const say = (id) => {
     outbox.add(id, [id]);
-    outbox.flush(now);
+    outbox.flush();
   };
-  say("acknowledged", 1000);
+  say("acknowledged");
   outbox.acknowledge(packets.length);
-  say("pending", 2000);
+  say("pending");
   packets.length = 0;
   outbox.rejoined();
-  outbox.flush(9000);
+  outbox.flush();
   outbox.acknowledge(packets.length);
-  say("forbidden", 9500);
+  say("forbidden");
   outbox.forbid();
   assert.deepEqual(packets, ["pending", "forbidden"]);
-  assert.deepEqual(receipts.map(Object.values),
-    [["acknowledged", true, 1000], ["pending", true, 2000], ["forbidden", false, 9500]]);
+  assert.deepEqual(receipts.map(Object.values), [["acknowledged", true], ["pending", true], ["forbidden", false]]);
 });
 
 test("only web addresses become links, and the text stays whole", () => {

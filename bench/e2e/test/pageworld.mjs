@@ -138,7 +138,7 @@ class World {
     for (const name of INPUTS) if (this.now - Math.max(this.lostAt, this.consent[name]) >= 60_000) delete this.consent[name];
     this.dispatch({ type: "tick" });
     if (this.lostAt !== undefined) return;
-    this.outbox.flush(this.now);
+    this.outbox.flush();
     for (const packet of this.inFlight.splice(0)) this.arrived.push(...[this.reader.read(decodeData(encodeData(packet)))?.text].filter(Boolean));
     this.outbox.acknowledge(this.sequence);
   }
@@ -214,7 +214,7 @@ class World {
     const text = `message ${this.said.length}`;
     this.outbox.add(text, write({ id: text, text }, this.now));
     this.said.push(text);
-    if (this.lostAt === undefined) this.outbox.flush(this.now);
+    if (this.lostAt === undefined) this.outbox.flush();
     if (this.optimistic) this.outbox.acknowledge(this.sequence);
   }
 

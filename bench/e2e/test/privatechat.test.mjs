@@ -7,7 +7,6 @@ import { ParticipantState, decodeData, encodeData } from "../../../node/web/page
 import { Outbox } from "../../../node/web/page/client/outbox.js";
 import { t } from "../../../node/web/page/i18n.js";
 import { settleMessage } from "../../../node/web/page/state/chat.js";
-import { ChatHistory } from "../../../node/web/page/state/chathistory.js";
 import { chatAsText, describePrivacy } from "../../../node/web/page/state/chattext.js";
 import {
   chooseRecipient, editDraft, recipientProblem, sendDraft, writeTo,
@@ -72,7 +71,7 @@ test("when private messages are turned off, those are given up, and never repeat
   line.attach({ readyState: "open", send: (bytes) => wire.push(decodeData(bytes).sequence) });
   outbox.add("private", write({ id: "private", text: "a", to: [ADA] }, 0));
   outbox.add("public", write({ id: "public", text: "a" }, 0));
-  outbox.flush(1);
+  outbox.flush();
   outbox.forbidPrivate();
   wire.length = 0;
   line.resend(0);
@@ -92,19 +91,6 @@ test("an SDK's private message is marked, its notice has no text, and it edits n
     ["Private, to you", "Private, to you and 1 other", ""]);
   assert.equal(call.state.chat.messages[2].text, "public");
   assert.deepEqual(call.notices, [t("privateReceived", ADA), "ada: public"]);
-});
-
-test("no private message is uploaded to the history of an older node", async (context) => {
-  const fetch = context.mock.method(globalThis, "fetch", async () => new Response("{}"));
-  const call = new TestCall(), history = new ChatHistory(call, { recordsChat: false, bases: ["http://node"] });
-  for (const recipient of [ADA, "everyone"]) {
-    call.update(chooseRecipient, recipient);
-    say(call, recipient === ADA ? "secret" : "public");
-  }
-  for (const id of ["secret", "public"]) history.keep({ id, delivered: true, sentAt: 0 });
-  await new Promise(setImmediate);
-  const copies = fetch.mock.calls.map(({ arguments: [, { body }] }) => body);
-  assert.deepEqual(copies.map((body) => [JSON.parse(body).text, body.includes("secret")]), [["public", false]]);
 });
 
 test("the saved chat marks what is private, omits what was not sent, and lets no text pass for a message", () => {

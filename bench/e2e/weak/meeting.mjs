@@ -75,10 +75,10 @@ export class Meeting {
 
   /**
    * @param {{browsers: {publisher: object, viewer: object}, pageURL: string, server?: import("./server.mjs").Server, maille?: string, out: string}} setup
-   * @param {{client: "sdk" | "page", codec: string, media?: "auto" | "quic", seed: number}} job
+   * @param {{client: "sdk" | "page", codec: string, twoNodes?: boolean, seed: number}} job
    */
-  constructor(setup, { client, codec, media, seed }) {
-    Object.assign(this, { setup, client, codec, media, id: [client, codec, media ?? "clients", seed].join("-"), rttMs: media ? TWO_NODES_RTT_MS : ONE_SERVER_RTT_MS });
+  constructor(setup, { client, codec, twoNodes, seed }) {
+    Object.assign(this, { setup, client, codec, twoNodes, id: [client, codec, twoNodes ? "nodes" : "clients", seed].join("-"), rttMs: twoNodes ? TWO_NODES_RTT_MS : ONE_SERVER_RTT_MS });
     for (const hop of Object.keys(this.rttMs)) {
       this.#links[hop] = new Link(seed);
       this.#impair({ hop });
@@ -91,7 +91,7 @@ export class Meeting {
    */
   async start() {
     const { browsers, pageURL, server, maille, out } = this.setup;
-    if (this.media) this.#nodes = await startNodes({ maille, out: path.join(out, this.id), media: this.media, link: this.#links.nodes });
+    if (this.twoNodes) this.#nodes = await startNodes({ maille, out: path.join(out, this.id), link: this.#links.nodes });
     const { urls, key } = this.#nodes ?? { urls: [server.url, server.url], key: server.key };
     const room = `weak-${this.id}-${Date.now()}`;
     const join = async (participant, name, url, options) => {

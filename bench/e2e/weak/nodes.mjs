@@ -11,10 +11,10 @@ const ADMIN_PORT = 8789;
 let clusters = 0;
 
 /**
- * @param {{maille: string, out: string, media: "auto" | "quic", link: Link}} options link.up leads from the first node to the second
+ * @param {{maille: string, out: string, link: Link}} options link.up leads from the first node to the second
  * @returns {Promise<{urls: string[], key: {name: string, secret: string}, stop: () => Promise<void>}>}
  */
-export async function startNodes({ maille, out, media, link }) {
+export async function startNodes({ maille, out, link }) {
   mkdirSync(out, { recursive: true });
   const subnet = `127.1.${clusters++ % 256}`;
   const bound = (region) => `${subnet}.${1 + REGIONS.indexOf(region)}`;
@@ -27,7 +27,6 @@ export async function startNodes({ maille, out, media, link }) {
     ports: PORTS,
     admin: `${bound(region)}:${ADMIN_PORT}`,
     seeds: REGIONS.filter((r) => r !== region).map((r) => `${advertised(r)}:${PORTS.gossip}`),
-    links: { media },
   }));
   for (const region of REGIONS) {
     const route = (port) => [bound(region), port, { address: advertised(region), port }];

@@ -4,7 +4,7 @@
  * @typedef {object} Phase
  * @property {string} title
  * @property {"viewer" | "publisher" | "nodes"} hop the link that is impaired
- * @property {"auto" | "quic"} [media] links.media of two nodes; without it, both participants use one server
+ * @property {boolean} [twoNodes] without it, both participants use one server
  * @property {Partial<import("./link.mjs").Conditions>} [up]
  * @property {Partial<import("./link.mjs").Conditions>} [down]
  * @property {number} seconds
@@ -14,7 +14,7 @@
 const both = (conditions) => ({ up: conditions, down: conditions });
 const lossy = (percent) => both({ loss: percent / 100, burst: percent > 1 ? 2 : undefined });
 const access = (title, hop, percent) => ({ title: `${title}, ${percent}% loss`, hop, ...lossy(percent), seconds: 14 });
-const between = (title, media, percent) => ({ title: `${title}, ${percent}% loss`, hop: "nodes", media, ...lossy(percent), seconds: percent ? 16 : 4 });
+const between = (title, percent) => ({ title: `${title}, ${percent}% loss`, hop: "nodes", twoNodes: true, ...lossy(percent), seconds: percent ? 16 : 4 });
 
 /** @type {Record<string, Phase>} */
 export const phases = {
@@ -26,7 +26,7 @@ export const phases = {
   "down-400k": { title: "downlink, 400 kbit/s", hop: "viewer", down: { kbit: 400 }, seconds: 16, recovery: true },
   outage: { title: "outage", hop: "viewer", ...both({ loss: 1 }), seconds: 2, recovery: true },
   "up-400k": { title: "uplink, 400 kbit/s", hop: "publisher", up: { kbit: 400 }, seconds: 16, recovery: true },
-  "link-0": between("between nodes", "auto", 0),
-  "link-1": between("between nodes", "auto", 1),
-  "link-5": between("between nodes", "auto", 5),
+  "link-0": between("between nodes", 0),
+  "link-1": between("between nodes", 1),
+  "link-5": between("between nodes", 5),
 };

@@ -30,7 +30,7 @@ const FLAGS = ["livekit", "url", "key", "secret", "phases", "clients", ...Object
 
 function readOptions(flags) {
   const given = { ...DEFAULTS, ...flags };
-  const available = Object.keys(phases).filter((name) => !phases[name].media || !(given.url || given.livekit));
+  const available = Object.keys(phases).filter((name) => !phases[name].twoNodes || !(given.url || given.livekit));
   const o = { ...given, codecs: given.codecs.split(","), phases: given.phases?.split(",") ?? available, out: path.resolve(given.out) };
   for (const name of ["runs", "seed", "parallel"]) {
     if (!/^[1-9]\d*$/.test(given[name])) throw new Error(`--${name} must be a positive integer`);
@@ -81,7 +81,7 @@ function launchChromium({ out, undo }) {
 
 async function setUp(ctx, o) {
   const { undo } = ctx;
-  const server = o.phases.some((name) => !phases[name].media) ? await startServer(o) : undefined;
+  const server = o.phases.some((name) => !phases[name].twoNodes) ? await startServer(o) : undefined;
   undo.push(() => server?.stop());
   const browsers = {};
   let chromium, audioServer;
@@ -98,15 +98,15 @@ async function setUp(ctx, o) {
 
 async function measure(o, setup) {
   const seeds = Array.from({ length: o.runs }, (_, i) => o.seed + i);
-  const deployments = [...new Set(o.phases.map((name) => phases[name].media))];
-  const queue = deployments.flatMap((media) => seeds.flatMap((seed) => o.variants.map((variant) => ({ ...variant, media, seed }))));
+  const deployments = [...new Set(o.phases.map((name) => phases[name].twoNodes))];
+  const queue = deployments.flatMap((twoNodes) => seeds.flatMap((seed) => o.variants.map((variant) => ({ ...variant, twoNodes, seed }))));
   const results = [];
   const work = async () => {
     for (let job; (job = queue.shift()); ) {
       const meeting = new Meeting(setup, job);
       try {
         await meeting.start();
-        for (const name of o.phases.filter((name) => phases[name].media === job.media)) {
+        for (const name of o.phases.filter((name) => phases[name].twoNodes === job.twoNodes)) {
           const figures = await meeting.measure(name);
           results.push({ ...job, name, ...figures });
           console.error(`seed ${job.seed} ${row(job, name, [figures])}`);

@@ -21,7 +21,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/proto/livekit"
-	"maille/proto/pagev130"
 )
 
 // Options configures where and how a client joins.
@@ -73,8 +72,6 @@ type Options struct {
 	SDK livekit.ClientInfo_SDK
 	// BuiltInPage makes the client report that it is the built-in page. It excludes Single.
 	BuiltInPage bool
-	// PageV130 makes it a page of v1.3.0, which does not request the messages of page.proto.
-	PageV130 bool
 	// Browser is the browser that the client reports, in lower case.
 	Browser string
 	// NoTransportCC disables transport-wide congestion control. The caller sends REMB instead.
@@ -116,8 +113,6 @@ type Client struct {
 	// deliberately.
 	reading sync.WaitGroup
 	cut     atomic.Bool
-	// pageMessages is set once the node has announced on the current WebSocket that it knows page.proto.
-	pageMessages atomic.Bool
 
 	answers   *textAnswers // owned by the goroutine that reads the WebSocket
 	pub, sub  *webrtc.PeerConnection
@@ -239,7 +234,6 @@ func (c *Client) dial(ctx context.Context, resume bool) error {
 		return fmt.Errorf("client: dial: %w", err)
 	}
 	ws.SetReadLimit(maxMessageSize)
-	c.pageMessages.Store(false)
 	c.ws.Store(ws)
 	return nil
 }
@@ -252,8 +246,6 @@ func (c *Client) joinQuery(q url.Values, resume bool) {
 	if c.opts.BuiltInPage {
 		q.Set("other_sdks", "maille-page")
 		q.Set("version", "1.1.0")
-	}
-	if c.opts.BuiltInPage && !c.opts.PageV130 {
 		q.Set("page_messages", "1")
 	}
 	q.Set("auto_subscribe", "1")
@@ -346,9 +338,6 @@ var writeBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // Send sends a signalling request.
 func (c *Client) Send(m *livekit.SignalRequest) (err error) {
-	if !c.pageMessages.Load() {
-		m = pagev130.DowngradeRequest(m)
-	}
 	b := writeBuffers.Get().(*[]byte)
 	defer writeBuffers.Put(b)
 	if *b, err = (proto.MarshalOptions{}).MarshalAppend((*b)[:0], m); err != nil {
@@ -377,9 +366,6 @@ func (c *Client) read(ws *websocket.Conn) {
 		if err != nil {
 			c.end(err)
 			return
-		}
-		if livekit.ServerInfoOf(m).GetPageFeatures() != nil {
-			c.pageMessages.Store(true)
 		}
 		if c.opts.OnSignal != nil {
 			c.opts.OnSignal(m)

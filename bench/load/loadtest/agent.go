@@ -86,7 +86,6 @@ func Agent(ctx context.Context, in io.Reader, out io.Writer) error {
 // agent is a local or remote process that simulates the participants of one region.
 type agent struct {
 	name    string
-	version int
 	log     string         // log file of a local agent
 	in      io.WriteCloser // closing it makes the participants leave
 	out     *json.Decoder
@@ -146,9 +145,8 @@ func (a *agent) next() (m message, err error) {
 	return m, nil
 }
 
-// startTogether waits until all agents are ready, and starts them unless check fails. It returns the names of those
-// from a release that does not wait.
-func startTogether(ctx context.Context, agents []*agent, check func([]*agent) error) (older []string, err error) {
+// startTogether waits until all agents are ready, and starts them.
+func startTogether(ctx context.Context, agents []*agent) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, prepareTimeout, errors.New("the load agents were not ready in time"))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
@@ -159,26 +157,22 @@ func startTogether(ctx context.Context, agents []*agent, check func([]*agent) er
 	start := cue{Clocks: make(map[string]time.Duration)}
 	for _, a := range agents {
 		m, err := a.next()
-		a.version = m.Version
-		if remote := a.log == ""; remote && a.version > 0 {
+		if err == nil && m.Version < agentVersion {
+			return fmt.Errorf("the load agent for %s is too old; upgrade it", a.name)
+		}
+		if remote := a.log == ""; remote && err == nil {
 			start.Clocks[a.name], err = a.clockOffset()
 		}
 		if err != nil {
-			return nil, cmp.Or(context.Cause(ctx), err)
+			return cmp.Or(context.Cause(ctx), err)
 		}
-		if !m.Ready {
-			older = append(older, a.name)
-		}
-	}
-	if err := check(agents); err != nil {
-		return nil, err
 	}
 	for _, a := range agents {
 		if err := json.NewEncoder(a.in).Encode(start); err != nil {
-			return nil, a.failure(err)
+			return a.failure(err)
 		}
 	}
-	return older, nil
+	return nil
 }
 
 // read calls snapshot for each second that the agent reports, waits for the agent to exit, and returns its result.

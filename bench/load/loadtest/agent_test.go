@@ -2,11 +2,11 @@ package loadtest
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -72,17 +72,15 @@ func TestTimelineEndsWithFirstAgent(t *testing.T) {
 }
 
 func TestAgentsStartTogether(t *testing.T) {
-	const ready = `{"ready":true}`
-	first, failed := exitedAgent(t, ready, ""), exitedAgent(t, `{"error":"no clip"}`, "")
-	_, err := startTogether(t.Context(), []*agent{first, failed}, anyVersion)
-	if err == nil || first.in.(*input).Len() > 0 {
-		t.Errorf("%v, and the first agent was sent %q before the second was ready", err, first.in)
-	}
-	agents := []*agent{exitedAgent(t, ready, ""), exitedAgent(t, `{"snapshot":{}}`, "")}
-	agents[1].name = "nice"
-	older, err := startTogether(t.Context(), agents, anyVersion)
-	if err != nil || !slices.Equal(older, []string{"nice"}) || agents[0].in.(*input).Len() == 0 {
-		t.Errorf("%v, with the older agents %q; the first was sent %q", err, older, agents[0].in)
+	const ready = `{"ready":true,"version":2}`
+	for second, want := range map[string]string{
+		ready: "<nil>", `{"error":"no clip"}`: "no clip", `{"ready":true,"version":1}`: "too old",
+	} {
+		first := exitedAgent(t, ready, "")
+		err := startTogether(t.Context(), []*agent{first, exitedAgent(t, second, "")})
+		if started := first.in.(*input).Len() > 0; !strings.Contains(fmt.Sprint(err), want) || started != (err == nil) {
+			t.Errorf("%s: %v, and the first agent was sent %q", second, err, first.in)
+		}
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
-	"strings"
 	"time"
 
 	"maille/bench/load/result"
@@ -40,11 +39,6 @@ func (r *run) complete(out *result.Result) {
 	out.Servers = r.costs
 	r.mu.Unlock()
 	out.Faults = len(r.s.Faults)
-	if len(r.olderAgents) > 0 {
-		out.Delivery = nil
-		out.Tainted = append(out.Tainted, fmt.Sprintf("missing media was not counted, because the agent for %s runs "+
-			"an older release; upgrade it", strings.Join(r.olderAgents, ", ")))
-	}
 	needed := out.Links
 	if out.Links = nil; r.mesh == nil {
 		return

@@ -2,14 +2,12 @@ package loadtest
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"time"
 )
 
 const (
-	// agentVersion 1 (v1.3.0) knows pings, lines, stages, probes and fixed turns, and judges frame rate, latency and
-	// order. Version 2 knows roll calls, and judges the start of a turn.
+	// agentVersion rises when an agent learns a part of a scenario that the previous version would ignore.
 	agentVersion = 2
 	clockPings   = 8
 )
@@ -52,30 +50,4 @@ func (a *agent) clockOffset() (offset time.Duration, _ error) {
 		}
 	}
 	return offset, nil
-}
-
-var errNoFixedTurns = errors.New("an agent of v1.2.0 or earlier cannot follow fixed turns")
-
-// checkVersions refuses an agent that would ignore a part of the scenario.
-func (r *run) checkVersions(agents []*agent) error {
-	for _, a := range agents {
-		if a.version >= agentVersion {
-			continue
-		}
-		if r.s.RollCall {
-			return fmt.Errorf("the agent for %s is too old for a roll call; upgrade it", a.name)
-		}
-		if a.version == 1 {
-			r.logf("agents   the one for %s is too old to judge the start of a turn; upgrade it", a.name)
-			continue
-		}
-		if len(r.s.Lines)+len(r.s.Stages)+len(r.s.Probes) > 0 {
-			return fmt.Errorf("the agent for %s is too old for lines, stages and probes; upgrade it", a.name)
-		}
-		if r.s.Turn > 0 {
-			return errNoFixedTurns
-		}
-		r.logf("agents   the one for %s is too old to judge frame rate, latency and order; upgrade it", a.name)
-	}
-	return nil
 }

@@ -60,11 +60,8 @@ func (m *mesh) settings(n *member, home string, expect int, seeds []string) map[
 		"data_dir": filepath.Join(home, dataDir), "certs_dir": filepath.Join(home, "certs"), "bootstrap_expect": expect,
 		"keys": map[string]string{m.key.ID: m.key.Secret}, "gossip_keys": []string{base64.StdEncoding.EncodeToString(m.gossip)}, "seeds": seeds,
 	}
-	// RTTs measured on a saturated machine could change the scenario's distribution. A release before v1.0.0 rejects
-	// the key.
-	if n.binary == m.binary {
-		settings["region_learning"] = config.LearnNothing
-	}
+	// RTTs measured on a saturated machine could change the scenario's distribution.
+	settings["region_learning"] = config.LearnNothing
 	if m.turnCertificate != nil {
 		settings["turn"] = map[string]any{
 			"domain": access.OwnTURNDomain, "tls_port": turnPort,

@@ -57,7 +57,7 @@ func (r *run) writeProfiles(finish func() ([]byte, error), agents []*agent) erro
 	write(coordinatorProfile, own)
 	for _, a := range agents {
 		if a.profile == nil {
-			r.logf("profile  none from the agent for %s; if it is v1.3.0 or earlier, upgrade it", a.name)
+			r.logf("profile  none from the agent for %s", a.name)
 			continue
 		}
 		write("agent-"+a.name, a.profile)

@@ -108,16 +108,15 @@ func Run(ctx context.Context, o Options) (*result.Result, error) {
 
 // run is a running scenario.
 type run struct {
-	o           Options
-	s           *Scenario
-	net         *wan.Network // this and the next four fields are unset if Targets is used
-	mesh        *mesh
-	balancers   []*balancer
-	measured    []wan.Measured
-	before      wan.Load             // emulator load before any participant joined
-	olderAgents []string             // the regions whose agents do not follow the script
-	disks       map[string]*syncGate // by region
-	flapping    map[[2]string]func() // stops the flapping of a path; owned by injectFaults
+	o         Options
+	s         *Scenario
+	net       *wan.Network // this and the next four fields are unset if Targets is used
+	mesh      *mesh
+	balancers []*balancer
+	measured  []wan.Measured
+	before    wan.Load             // emulator load before any participant joined
+	disks     map[string]*syncGate // by region
+	flapping  map[[2]string]func() // stops the flapping of a path; owned by injectFaults
 
 	mu      sync.Mutex // guards the fields below
 	marks   []result.Mark
@@ -203,11 +202,6 @@ func (r *run) logf(format string, args ...any) {
 // execute starts the participants, injects the faults and collects the results.
 func (r *run) execute(ctx context.Context) (*result.Result, error) {
 	agents, err := r.startAgents(ctx)
-	if errors.Is(err, errNoFixedTurns) { // all agents must follow one script
-		r.logf("agents   %v, so speakers take random ones", err)
-		r.s.Turn = 0
-		agents, err = r.startAgents(ctx)
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -295,8 +289,7 @@ func (r *run) startAgents(ctx context.Context) (agents []*agent, err error) {
 		}
 		agents = append(agents, a)
 	}
-	r.olderAgents, err = startTogether(ctx, agents, r.checkVersions)
-	return agents, err
+	return agents, startTogether(ctx, agents)
 }
 
 // signalAddr returns the address that the participants of the i-th region dial. A load balancer that can only ever

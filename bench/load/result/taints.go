@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// The phrases by which a reason in Result.Tainted is recognised. Load agents of releases up to v1.2.0 use them too.
+// The phrases by which a reason in Result.Tainted is recognised. Load agents on other machines use them too.
 const (
 	MachineOverloaded = "the machine was overloaded"
 	StealTime         = "(steal time)"

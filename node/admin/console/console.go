@@ -70,7 +70,6 @@ func Handler(admin Admin, meeting string) http.Handler {
 	})
 	mux.Handle("GET /console/{$}", http.RedirectHandler("/", http.StatusFound))
 	mux.Handle("GET /console/bundles/{name}", assets.Handler(nil))
-	mux.Handle("GET /console/{name...}", assets.Unbundled("node/admin/page"))
 	mux.HandleFunc("GET /console/status", func(w http.ResponseWriter, r *http.Request) {
 		callAdmin(w, r, admin.Status, &adminpb.StatusRequest{
 			FindRoom: r.FormValue("find"), MostRooms: maxRooms,

@@ -70,7 +70,6 @@ func TestData(t *testing.T) {
 		want string
 	}{
 		{"/", 200, "<title>maille</title>"},
-		{"/console/console.css", 200, "color-scheme"}, // for the page of v1.3.0
 		{"/console/nothing.js", 404, ""},
 		{"/nothing", 404, ""},
 		{"/console/status", 200, `"restart_risk": "lyon is missing"`},
@@ -81,7 +80,7 @@ func TestData(t *testing.T) {
 		{`/console/sessions?q={"since_ms":7}`, 200, `"start_ms": "7"`},
 		{`/console/networks?q={"since_ms":"soon"}`, 400, "invalid query"},
 		{"/console/session?q=" + strings.Repeat("x", maxQuery), 414, "too long"},
-		{"/console/drain", 404, ""},
+		{"/console/drain", 405, ""},
 	} {
 		code, text := ask(h, http.MethodGet, "http://127.0.0.1:6789"+tt.path, "")
 		if code != tt.code || !strings.Contains(text, tt.want) {

@@ -99,8 +99,6 @@ func (r Room) due(job Job) (out []Job) {
 		// If the agent has already started, it keeps running when the publisher unpublishes all tracks.
 		canStart := possible && (job.Type != livekit.JobType_JT_PUBLISHER || len(p.Tracks) > 0)
 		if job.Namespace != "" {
-			// Nodes of a release without namespaces assign the default namespace's job to any worker.
-			canStart = canStart && !r.runsIn(job.Key, job.Namespace)
 			job.Key += "/" + job.Namespace
 		}
 		if run := r.Runs[job.Key].Run; run != nil && !run.Stopped || canStart {
@@ -108,14 +106,6 @@ func (r Room) due(job Job) (out []Job) {
 		}
 	}
 	return out
-}
-
-// runsIn reports whether a worker of the namespace is running the job with the given key.
-func (r Room) runsIn(key, namespace string) bool {
-	run := r.Runs[key].Run
-	return runs(run) && slices.ContainsFunc(r.Workers, func(w Worker) bool {
-		return w.Id == run.Job.State.WorkerId && w.namespace() == namespace
-	})
 }
 
 // subjects returns the participants that jobs of the given type are created for. For room-level jobs it returns a

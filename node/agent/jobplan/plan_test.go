@@ -222,8 +222,4 @@ func TestOneJobPerNamespace(t *testing.T) {
 	if due := Due(r); len(due) != 1 || due[0].Key != steps[2].Key {
 		t.Errorf("while the worker reconnects, the due jobs are %v", due)
 	}
-	r.Workers, r.Runs = []Worker{in("b", "b")}, running(steps[0], "b")
-	if due := Due(r); len(due) != 1 || due[0].Key != steps[0].Key {
-		t.Errorf("after an older node assigned the job, the due jobs are %v", due)
-	}
 }

@@ -5,8 +5,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"maille/node/config/migrate/yamltree"
 )
 
 // Flags and variables of LiveKit's server that are not settings.
@@ -89,9 +87,9 @@ func (o override) inEnv(env map[string]string) bool {
 func (d *document) override(flags, env map[string]string) {
 	for _, o := range overrides {
 		if text, set := flags[o.flag]; set {
-			d.values[o.key] = value{yamltree.Plain(text), "--" + o.flag}
+			d.values[o.key] = value{plain(text), "--" + o.flag}
 		} else if o.inEnv(env) {
-			d.values[o.key] = value{yamltree.Plain(env[o.env]), o.env}
+			d.values[o.key] = value{plain(env[o.env]), o.env}
 		}
 	}
 }

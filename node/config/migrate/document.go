@@ -8,8 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"go.yaml.in/yaml/v3"
+
 	"maille/node/config"
-	"maille/node/config/migrate/yamltree"
 )
 
 // File is a configuration file and its content.
@@ -20,7 +21,7 @@ type File struct {
 
 // A value is one setting and its source: "livekit.yaml:12", a variable or a flag.
 type value struct {
-	node   *yamltree.Node
+	node   *yaml.Node
 	origin string
 }
 
@@ -37,7 +38,7 @@ type document struct {
 func parse(f File, t *table) (*document, error) {
 	d := &document{table: t, values: make(map[string]value), unknown: make(map[string]value)}
 	name := filepath.Base(f.Path)
-	switch all, err := yamltree.Parse(f.Text); {
+	switch all, err := readYAML(f.Text); {
 	case err != nil:
 		return nil, &config.Error{Origin: name, Text: "invalid YAML: " + err.Error() + syntaxHint(f.Text)}
 	case len(all) == 0:
@@ -45,7 +46,7 @@ func parse(f File, t *table) (*document, error) {
 	case len(all) > 1:
 		return nil, &config.Error{Origin: at(name, all[1].Line), Text: "found a second YAML document; put all settings in one document"}
 	default:
-		return d, d.section(name, "", all[0].Root)
+		return d, d.section(name, "", all[0].Content[0])
 	}
 }
 
@@ -63,9 +64,9 @@ func syntaxHint(text []byte) string {
 	return ""
 }
 
-// section reads the keys under prefix. It only descends into the table's sections, which limits the expansion of aliases.
-func (d *document) section(file, prefix string, n *yamltree.Node) error {
-	entries, ok := n.Entries()
+// section reads the keys under prefix. It only descends into the table's sections.
+func (d *document) section(file, prefix string, n *yaml.Node) error {
+	entries, ok := entriesOf(n)
 	if !ok {
 		return &config.Error{Origin: at(file, n.Line), Text: `expected settings in the form "key: value", with each key only once`}
 	}
@@ -73,15 +74,15 @@ func (d *document) section(file, prefix string, n *yamltree.Node) error {
 		entry, key := entries[name], prefix+name
 		v := value{entry, at(file, entry.Line)}
 		shape, known := d.table.shapes[key]
-		empty := v.node.IsNull() || v.node.Kind == yamltree.Mapping && len(v.node.Items) == 0
+		empty := isNull(v.node) || v.node.Kind == yaml.MappingNode && len(v.node.Content) == 0
 		switch {
 		case strings.Contains(name, "."):
 			d.unknown[key] = v
 		case empty && (known || d.table.sections[key]):
 			d.written = append(d.written, key)
-		case known && (shape == structured || v.node.Kind == yamltree.Scalar):
+		case known && (shape == structured || v.node.Kind == yaml.ScalarNode):
 			d.values[key], d.written = v, append(d.written, key)
-		case d.table.sections[key] && v.node.Kind == yamltree.Mapping:
+		case d.table.sections[key] && v.node.Kind == yaml.MappingNode:
 			if err := d.section(file, key+".", v.node); err != nil {
 				return err
 			}

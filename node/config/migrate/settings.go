@@ -7,8 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"go.yaml.in/yaml/v3"
+
 	"maille/node/config"
-	"maille/node/config/migrate/yamltree"
 )
 
 func (t *translation) keys() {
@@ -19,8 +20,8 @@ func (t *translation) keys() {
 		if text, ok := t.secretFile(from, path); ok && (!decodeText(text, &keys) || len(keys) == 0) {
 			t.fail(from, "must contain "+form)
 		}
-	} else if n := t.values[from].node; n != nil && n.Kind == yamltree.Scalar { // from a flag or a variable
-		if !decodeText([]byte(n.Text), &keys) {
+	} else if n := t.values[from].node; n != nil && n.Kind == yaml.ScalarNode { // from a flag or a variable
+		if !decodeText([]byte(n.Value), &keys) {
 			t.fail(from, "must be "+form)
 		}
 	} else {
@@ -29,12 +30,6 @@ func (t *translation) keys() {
 	if len(keys) > 0 {
 		t.set("keys", keys, from)
 	}
-}
-
-// decodeText reads the first YAML document in text, if there is one.
-func decodeText(text []byte, out any) (ok bool) {
-	all, err := yamltree.Parse(text)
-	return err == nil && (len(all) == 0 || all[0].Root.Decode(out))
 }
 
 func (t *translation) presets(key string) (presets map[string]any) {

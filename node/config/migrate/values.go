@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"maille/node/config/migrate/yamltree"
+	"go.yaml.in/yaml/v3"
 )
 
 // The methods in this file return the zero value for a key that is not set. They record an error for an invalid value,
@@ -26,17 +26,17 @@ func (t *translation) has(key string) bool { return t.values[key].node != nil }
 func (t *translation) isZero(key string) bool {
 	n := t.values[key].node
 	switch {
-	case n.Kind != yamltree.Scalar:
-		return len(n.Items) == 0
+	case n.Kind != yaml.ScalarNode:
+		return len(n.Content) == 0
 	case t.table.shapes[key] == boolean:
 		return !t.flag(key)
 	}
-	return n.Text == "" || n.Text == "0"
+	return n.Value == "" || n.Value == "0"
 }
 
 // decode reads a list or a map into out. form describes a valid value.
 func (t *translation) decode(key string, out any, form string) {
-	if t.has(key) && !t.values[key].node.Decode(out) {
+	if t.has(key) && t.values[key].node.Decode(out) != nil {
 		t.fail(key, "must be "+form)
 	}
 }
@@ -48,8 +48,8 @@ func (t *translation) decodeEntries(key string, out any, form string) {
 		return
 	}
 	fields := reflect.VisibleFields(reflect.TypeOf(out).Elem().Elem())
-	for _, item := range t.values[key].node.Items {
-		entries, _ := item.Entries()
+	for _, item := range t.values[key].node.Content {
+		entries, _ := entriesOf(item)
 		for name, entry := range entries {
 			if !slices.ContainsFunc(fields, func(f reflect.StructField) bool { return name == cmp.Or(f.Tag.Get("yaml"), strings.ToLower(f.Name)) }) {
 				t.unknown[key+"[]."+name] = value{entry, t.values[key].origin}
@@ -67,7 +67,7 @@ func (t *translation) text(key string) (s string) {
 func (t *translation) flag(key string) bool {
 	s := t.text(key)
 	on, err := strconv.ParseBool(s)
-	if err != nil && t.has(key) && (s == "" || !yamltree.Plain(s).Decode(&on)) {
+	if err != nil && t.has(key) && (s == "" || plain(s).Decode(&on) != nil) {
 		t.fail(key, "must be true or false")
 	}
 	return on
@@ -75,7 +75,7 @@ func (t *translation) flag(key string) bool {
 
 func (t *translation) number(key string) int64 {
 	var f float64
-	if s := t.text(key); s != "" && !yamltree.Plain(s).Decode(&f) {
+	if s := t.text(key); s != "" && (plain(s).Decode(&f) != nil || math.IsNaN(f)) {
 		t.fail(key, "must be a number")
 		return 0
 	}
@@ -94,7 +94,7 @@ func (t *translation) duration(key string) (d time.Duration) {
 
 // list also accepts a single value, which it splits at commas.
 func (t *translation) list(key string) (out []string) {
-	if t.has(key) && t.values[key].node.Kind == yamltree.Scalar {
+	if t.has(key) && t.values[key].node.Kind == yaml.ScalarNode {
 		return strings.FieldsFunc(t.text(key), func(r rune) bool { return r == ',' || r == ' ' })
 	}
 	t.decode(key, &out, "a list of single values")

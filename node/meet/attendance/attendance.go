@@ -152,7 +152,7 @@ func (s *Service) erase(rows []visitRow) {
 	}
 }
 
-// rowsOf reads all lists. Releases before v1.2.0 stored no user ID, so it also recognizes the user's pseudonyms: the
+// rowsOf reads all lists. A stored visit may lack the user ID, so it also recognizes the user's pseudonyms: the
 // current ones, and those in the given identities, which cover links that were revoked since.
 func (s *Service) rowsOf(user string, identities []string) []visitRow {
 	persons := make(map[string]bool)

@@ -34,7 +34,7 @@ func zoneOf(s *meetpb.Schedule) (*time.Location, error) {
 }
 
 // NormalStart converts a start as calendars send it, with seconds or with an offset from UTC. Only startLayout is
-// stored, because v1.2.0 reads no other. Any other start is left for Start to judge.
+// stored, because Start reads no other. Any other start is left for Start to judge.
 func NormalStart(s *meetpb.Schedule) string {
 	zone, err := zoneOf(s)
 	if err != nil {

@@ -92,17 +92,14 @@ func New(rt *webapi.Router, rooms webapi.Rooms, o Options) *Service {
 	s.stays = store.NewTable[*meetpb.Stay](o.Store, regional(stayKind), nil)
 	s.pages = store.NewTable[*emptypb.Empty](o.Store, regional(pageKind), nil)
 
-	recordsMethod.Serve(o.Cluster, confirmRecording)
 	rt.Preflight(roomPath)
 	rt.Handle("GET "+roomPath, rt.IdentifyParticipant, s.list)
-	rt.Handle("POST "+roomPath, rt.IdentifyParticipant, s.upload)
 	return s
 }
 
-// Serve registers the routes of the meeting service. The pages of v1.1.0 use the first two instead of roomPath.
+// Serve registers the routes of the meeting service. The pages of v1.1.0 use the first instead of roomPath.
 func (s *Service) Serve() {
 	s.api.Meeting("GET /chat", s.list)
-	s.api.Meeting("POST /chat", s.upload)
 	s.api.Meeting("POST /chat/delete", s.remove)
 }
 

@@ -7,18 +7,10 @@ import (
 	"maille/node/meet/admission"
 	"maille/node/meet/credentials"
 	"maille/node/meet/decisions"
-	"maille/node/meet/directory"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
-	"maille/node/store"
 	meetpb "maille/proto/meet"
 )
-
-// removedKind has the names of those whom a node of v1.2.0 has removed. Later releases store them in the decision.
-var removedKind = store.Kind{
-	Name: "removed participants", Prefix: "meet/removed/", MaxEntries: 20_000, MaxBytes: 8 << 20,
-	Life: credentials.PassLife, Relay: true,
-}
 
 // expel removes a person with all of their tabs, even one who has just left, or sends them to the waiting room. See
 // also rights.Controls.Screens.
@@ -63,9 +55,8 @@ func (s *Service) expel(c *webapi.Call, toWaitingRoom bool) error {
 // caller simply calls again.
 func (s *Service) Absent(c rights.Controls) (held, removed []admission.Visitor) {
 	for _, who := range s.api.Decisions.Removed(c) {
-		label, _ := s.removed.Get(directory.RoundKey(c.Meeting, who.Attendee))
 		v := admission.Visitor{
-			ID: who.Attendee, Name: cmp.Or(who.Removal.Name, label.GetName()), Role: who.Kind(),
+			ID: who.Attendee, Name: who.Removal.Name, Role: who.Kind(),
 			Since: time.UnixMilli(who.Removal.MadeMs).UTC(), Held: who.Removal.Waiting,
 		}
 		if v.Held {

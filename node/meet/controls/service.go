@@ -13,7 +13,6 @@ import (
 
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
-	"maille/node/store"
 	"maille/node/transcribe"
 	meetpb "maille/proto/meet"
 	"maille/relay/fault"
@@ -23,7 +22,6 @@ import (
 type Options struct {
 	Log    *slog.Logger
 	Faults *fault.Monitor
-	Store  *store.Store
 	// Node is the name of this node.
 	Node string
 	// Quorum reports whether Raft can commit.
@@ -46,14 +44,13 @@ type Options struct {
 type Service struct {
 	api       *webapi.Router
 	opts      Options
-	removed   *store.Table[*meetpb.Knock]
 	watched   watchList
 	regrouped chan struct{} // wakes Enforce
 }
 
 // New returns a Service. The caller must run Enforce.
 func New(rt *webapi.Router, o Options) *Service {
-	s := &Service{api: rt, opts: o, removed: store.NewTable[*meetpb.Knock](o.Store, removedKind, nil)}
+	s := &Service{api: rt, opts: o}
 	rt.Directory.Watch(s.watched.changed)
 	rt.Decisions.Watch(s.watched.changed)
 	s.regrouped = make(chan struct{}, 1)

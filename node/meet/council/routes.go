@@ -30,15 +30,12 @@ func explain(err error) error {
 	return err
 }
 
-// mayStore refuses what would leave the meeting's regions, or what a node of v1.3.0 would ignore.
+// mayStore refuses what would leave the meeting's regions.
 func (s *Service) mayStore(c *webapi.Call) error {
 	if s.api.Restricted(c.Room) {
 		return webapi.ErrRestricted
 	}
-	if err := s.api.Limits.Write(c); err != nil {
-		return err
-	}
-	return s.api.RequireUpgrade(c.Ctx, webapi.Councils)
+	return s.api.Limits.Write(c)
 }
 
 // saveMembers replaces the list with a pasted one. It saves nothing if a line is not accepted.

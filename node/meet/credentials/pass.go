@@ -42,7 +42,7 @@ type Pass struct {
 	Language string          `json:"language,omitempty"`
 	Tab      string          `json:"tab,omitempty"`
 	ExpiresS int64           `json:"expires"`
-	// These fields describe a signed-in user. v1.0.0 sets none of them.
+	// These fields describe a signed-in user.
 	User        string `json:"user,omitempty"`
 	Session     string `json:"session,omitempty"`
 	Affiliation string `json:"affiliation,omitempty"`

@@ -42,17 +42,15 @@ func (s Seat) Session(m *meetpb.Meeting) string {
 // Checker turns credentials into proofs for package rights.
 type Checker struct {
 	SignIn *signin.Service
-	// UserPassLife is how long a signed-in user's pass is valid. A pass states only its expiry, so this dates its
-	// issue.
+	// UserPassLife is how long a signed-in user's pass is valid.
 	UserPassLife time.Duration
 }
 
 // OfPass returns what a verified pass proves.
-func (k Checker) OfPass(m *meetpb.Meeting, p Pass) rights.Proof {
-	issuedMs := time.Unix(p.ExpiresS, 0).Add(-k.UserPassLife).UnixMilli()
+func (k Checker) OfPass(p Pass) rights.Proof {
 	return rights.Proof{
 		AdmittedMs: p.AdmittedMs, Round: p.Round, Colleague: p.Affiliation == Colleague,
-		Revoked: k.revoked(m, p.Attendee, p.Session, issuedMs),
+		Revoked: k.SignIn.Ended(p.Session),
 	}
 }
 
@@ -60,23 +58,6 @@ func (k Checker) OfPass(m *meetpb.Meeting, p Pass) rights.Proof {
 func (k Checker) OfSeat(m *meetpb.Meeting, s Seat) rights.Proof {
 	return rights.Proof{
 		AdmittedMs: s.AdmittedMs, Round: s.Round, Colleague: s.Affiliation == Colleague,
-		Revoked: k.revoked(m, s.Attendee, s.Session(m), s.AdmittedMs),
+		Revoked: k.SignIn.Ended(s.Session(m)),
 	}
-}
-
-// revoked recognizes by its pseudonym the credential of a release before v1.2.0, which names no session.
-func (k Checker) revoked(m *meetpb.Meeting, a rights.Attendee, session string, issuedMs int64) bool {
-	if session != "" {
-		return k.SignIn.Ended(session)
-	}
-	if a.Kind() != rights.User && a.Kind() != rights.Host {
-		return false
-	}
-	for _, user := range k.SignIn.SignedOutSince(issuedMs) {
-		if user == signin.Everyone && (a.Kind() == rights.User || directory.HasAccount(m)) ||
-			UserAttendee(m, a.Kind(), user) == a {
-			return true
-		}
-	}
-	return false
 }

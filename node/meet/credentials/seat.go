@@ -21,7 +21,7 @@ type Seat struct {
 	Attendee   rights.Attendee
 	Round      uint32
 	AdmittedMs int64
-	// These fields describe a signed-in user. v1.1.0 does not set SignIn, which is a result of SealSignIn.
+	// These fields describe a signed-in user. SignIn is a result of SealSignIn.
 	Affiliation, SignIn string
 }
 

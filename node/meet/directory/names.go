@@ -27,7 +27,7 @@ const (
 	// secretSize is the size in bytes of a meeting's secret, and of the keys that are derived from it.
 	secretSize = 16
 	// encryptedSuffix ends the ID of an end-to-end encrypted meeting, and so shows in its link and in the names of its
-	// rooms. Releases up to v1.3.0 reject such an ID as malformed, and cannot open the meeting.
+	// rooms.
 	encryptedSuffix = "-e2ee"
 )
 

@@ -14,8 +14,8 @@ import (
 // A companion sits in a meeting room, and their page has no audio. They are invited to a group instead of moved.
 //
 // The request that assigns them decides this, and stores the invitation as an assignment to the main room. The room in
-// which a person belongs therefore never depends on the mode. A node of v1.3.0 derives the same room, and nobody can
-// leave their group by turning the mode on. Nor does staying behind gain them anything; see rights.IsSidelined.
+// which a person belongs therefore never depends on the mode, and nobody can leave their group by turning the mode on.
+// Nor does staying behind gain them anything; see rights.IsSidelined.
 
 // withLimit is the longest identity that a room accepts, in bytes.
 const withLimit = 256

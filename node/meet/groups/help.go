@@ -17,7 +17,7 @@ import (
 )
 
 // helpKey has the time of the opening, so that a call from the main room ends with the groups. A group's own ID does
-// that, and is the key that v1.3.0 uses.
+// that too.
 func helpKey(c rights.Controls, group string) string {
 	return directory.RoundKey(c.Meeting, "help/"+cmp.Or(group, fmt.Sprint(c.Groups.GetOpenedMs())))
 }

@@ -17,7 +17,7 @@ type layout struct {
 		Name string
 		// Members has addresses in a plan, and attendees when the groups open.
 		Members []string
-		// List has the members of a plan as they were pasted. It replaces Members, which pages also send for v1.3.0.
+		// List has the members of a plan as they were pasted. It replaces Members.
 		List string
 	}
 	MayReturn bool `json:"may_return"`

@@ -56,9 +56,6 @@ func (s *Service) open(c *webapi.Call) (any, error) {
 	case c.Controls.InForce(c.Controls.Webinar):
 		return nil, errWebinar
 	}
-	if err := s.api.RequireUpgrade(c.Ctx, webapi.GroupsAndPolls); err != nil {
-		return nil, err
-	}
 	s.inviteCompanions(c, groups)
 	if err := s.api.Decisions.OpenGroups(c.Ctx, c.Controls, groups); err != nil {
 		return nil, err

@@ -116,7 +116,7 @@ type votersView struct {
 	// Members is the length of the meeting's list.
 	Members int               `json:"members"`
 	Rules   council.RulesView `json:"rules"`
-	// MayLimit is false while a node of v1.3.0 could receive the opening, and would ignore its audience.
+	// MayLimit is always true. Without it, the page of v1.4.0 offers no other audience than everyone.
 	MayLimit bool `json:"may_limit"`
 }
 
@@ -129,7 +129,7 @@ func (s *Service) listVoters(c *webapi.Call) (any, error) {
 	members := s.councils.Of(c.Meeting.Id)
 	return votersView{
 		People: people, proposal: s.proposeFor(c, present), Members: len(members.Members),
-		Rules: council.ViewOf(members.Rules), MayLimit: s.api.RequireUpgrade(c.Ctx, webapi.Councils) == nil,
+		Rules: council.ViewOf(members.Rules), MayLimit: true,
 	}, err
 }
 

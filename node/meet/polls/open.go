@@ -85,13 +85,6 @@ func (s *Service) prepare(c *webapi.Call, p *meetpb.Poll) (err error) {
 	if err != nil {
 		return err
 	}
-	upgrade := webapi.GroupsAndPolls
-	if q.Members || q.Audience != "" && p.Audience != meetpb.Poll_EVERYONE {
-		upgrade = webapi.Councils
-	}
-	if err := s.api.RequireUpgrade(c.Ctx, upgrade); err != nil {
-		return err
-	}
 	if p.Kind == meetpb.Poll_QUICK && p.Audience == meetpb.Poll_EVERYONE {
 		return nil
 	}

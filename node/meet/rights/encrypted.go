@@ -12,7 +12,7 @@ const (
 	ChatHistory Exclusion = "the server's chat history"
 	// Renaming would contradict the names in the signed list of keys.
 	Renaming Exclusion = "changing a name during the call"
-	// Clients includes phones, and the page of a release without encryption.
+	// Clients includes phones.
 	Clients Exclusion = "clients other than the current meeting page"
 )
 
@@ -24,7 +24,6 @@ var exclusions = map[string]Exclusion{
 	"POST ~/room-microphone": Subtitles,
 	"POST ~/webinar":         Webinars,
 	"POST ~/floor":           Webinars,
-	"POST ~/chat":            ChatHistory,
 	"POST ~/chat/history":    ChatHistory,
 	"POST ~/name":            Renaming,
 }

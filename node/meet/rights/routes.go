@@ -55,9 +55,7 @@ var rules = map[string]Audience{
 	"POST ~/hand":      Members,
 	"POST ~/subtitles": Members,
 	"GET ~/chat":       Members, // ChatPeriods then selects the messages
-	"POST ~/chat":      Members,
 	"GET /rtc/chat":    Members,
-	"POST /rtc/chat":   Members,
 
 	"POST ~/companion": Members,
 	"POST ~/name":      Members, // a guest renames themselves, and a moderator a caller

@@ -22,7 +22,7 @@ type attempt struct {
 	Secret string `json:"secret"`
 	Next   string `json:"next"`
 	Trial  string `json:"trial,omitempty"`
-	Origin string `json:"origin,omitempty"` // of the redirect URI; empty if v1.1.0 has started the attempt
+	Origin string `json:"origin,omitempty"` // of the redirect URI
 }
 
 func (a attempt) state() string    { return hash("state", a.Secret) }

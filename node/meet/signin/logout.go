@@ -61,7 +61,7 @@ func subjectsOf(session string) []string {
 	return []string{user, cmp.Or(session[start:], unidentified(user))}
 }
 
-// unidentified stands for the sessions of a user whose ID token had no sid, or that v1.3.0 or earlier has started.
+// unidentified stands for the sessions of a user whose key has no sid of the provider.
 func unidentified(user string) string { return user + "/" }
 
 // subjects is the counterpart of subjectsOf. In doubt a session ends, because the user can sign in again.
@@ -94,7 +94,7 @@ func (s sessions) loggedOut(session string) bool {
 }
 
 // logOut needs no quorum, and returns the entries that record the logout. It also revokes each session that it can find,
-// which is all that v1.3.0 understands, and which works while the table of logouts is full.
+// which also works while the table of logouts is full.
 func (s sessions) logOut(l logout) (entries []*meshpb.Entry, err error) {
 	var keys []string
 	if l.user != "" {

@@ -98,7 +98,7 @@ func TestLogoutEndsWhatItNames(t *testing.T) {
 	}
 }
 
-func TestLogoutRevokesTheEntryThatOlderReleasesRead(t *testing.T) {
+func TestLogoutAlsoRevokesTheEntryOfTheSession(t *testing.T) {
 	run(t, config.OIDC{}, func(f *fixture) {
 		b := f.signInAs("1", "laptop")
 		time.Sleep(time.Second)

@@ -134,7 +134,7 @@ func (p *provider) discover() (*discovery, error) {
 }
 
 // fetchByAnyRoute starts with the route that worked last. A provider on the intranet may be unreachable through
-// outbound_proxy, which v1.1.0 did not use for it.
+// outbound_proxy.
 func (p *provider) fetchByAnyRoute(last *discovery) (d *discovery) {
 	routes := slices.DeleteFunc([]*http.Client{p.proxied, p.direct}, func(c *http.Client) bool { return c == nil })
 	if last != nil && last.err == nil && last.client == p.direct {

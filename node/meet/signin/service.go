@@ -6,7 +6,6 @@
 package signin
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -187,7 +186,7 @@ func (s *Service) authenticate(r *http.Request, a attempt) (*identity, error) {
 		return nil, fmt.Errorf("%w: too many attempts", errUnavailable)
 	}
 	defer s.limiter.release()
-	return s.provider.redeem(r.Context(), a, q.Get("code"), cmp.Or(a.Origin, s.opts.Origin(r))+callbackPath)
+	return s.provider.redeem(r.Context(), a, q.Get("code"), a.Origin+callbackPath)
 }
 
 func (s *Service) startSession(w http.ResponseWriter, r *http.Request, a attempt, id *identity) error {

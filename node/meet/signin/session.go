@@ -34,7 +34,7 @@ type session struct {
 	Key       string `json:"key"`
 	Secret    string `json:"secret"`
 	StartedMs int64  `json:"started"`
-	Facts     *facts `json:"facts,omitempty"` // nil if a release before v1.1.0 issued the cookie
+	Facts     *facts `json:"facts,omitempty"` // a stored session may lack them
 }
 
 // current returns the user under the rules as they are now, or nil if these no longer allow the session.

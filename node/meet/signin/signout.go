@@ -85,19 +85,6 @@ func (s *Service) Ended(session string) bool {
 	return s.sessions.loggedOut(session)
 }
 
-// SignedOutSince returns the users whom an operator has signed out since a time, which may include Everyone.
-func (s *Service) SignedOutSince(unixMs int64) (users []string) {
-	if s == nil {
-		return nil
-	}
-	for _, row := range s.sessions.signOuts.List("") {
-		if row.Value.Value >= unixMs {
-			users = append(users, row.ID)
-		}
-	}
-	return users
-}
-
 // WatchSignOuts calls fn with one of the Subjects of a session that may have ended, or been replaced.
 func (s *Service) WatchSignOuts(fn func(subject string)) {
 	if s == nil {

@@ -22,7 +22,7 @@ const (
 	emailLimit = 254
 )
 
-// User describes a signed-in user. Nodes of a release before v1.1.0 read its JSON form from the session cookie.
+// User describes a signed-in user. Its JSON form is part of the session cookie.
 type User struct {
 	// ID is a hash of the issuer and the subject, in 22 URL-safe characters. Meetings are stored under it, so its
 	// derivation must not change.

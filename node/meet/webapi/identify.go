@@ -56,7 +56,7 @@ func (rt *Router) identifyByPass(c *Call) error {
 		return err
 	}
 	c.account = c.Pass.User
-	c.Identity, c.Caller = c.Pass.Identity(m), rt.Invitee(m, c.Pass.Attendee, rt.Checker.OfPass(m, c.Pass))
+	c.Identity, c.Caller = c.Pass.Identity(m), rt.Invitee(m, c.Pass.Attendee, rt.Checker.OfPass(c.Pass))
 	c.Here = rt.RoomOf(c.Controls, c.Standing)
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 	pb "maille/proto/sessions"
 )
 
-// queryMethod asks a node about its own history. Releases before v1.0.0 return cluster.ErrAbsent.
+// queryMethod asks a node about its own history.
 const queryMethod = cluster.Method[*pb.NodeQuery, *pb.NodeAnswer]("QueryHistory")
 
 // These limits keep an answer below the 4 MiB of a call between nodes.

@@ -46,8 +46,7 @@ func (s *Service) Erase(ctx context.Context, req *pb.EraseRequest) (*pb.EraseRes
 	}
 	f := s.newFanOut(0)
 	callAll(ctx, f, scanTimeout, eraseMethod, e)
-	c := f.coverage() // a node with a release before v1.0.0 has files if it was downgraded
-	return &pb.EraseResponse{Pending: slices.Sorted(slices.Values(slices.Concat(c.Unreachable, c.Unsupported)))}, nil
+	return &pb.EraseResponse{Pending: f.coverage().Unreachable}, nil
 }
 
 func (s *Service) erasedUntil(identityHash []byte) int64 {

@@ -2,7 +2,6 @@ package sessions
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -59,15 +58,12 @@ func callAll[Q, A proto.Message](ctx context.Context, f *fanOut, timeout time.Du
 	f.nodes = nil
 	out := make(map[string]A)
 	for i, node := range nodes {
-		switch {
-		case errs[i] == nil:
-			f.nodes, out[node] = append(f.nodes, node), answers[i]
-		case errors.Is(errs[i], cluster.ErrAbsent):
-			f.missing.Unsupported = append(f.missing.Unsupported, node)
-		default:
+		if errs[i] != nil {
 			d.Log.Info("a node did not answer a session history request", "peer", node, "err", errs[i])
 			f.missing.Unreachable = append(f.missing.Unreachable, node)
+			continue
 		}
+		f.nodes, out[node] = append(f.nodes, node), answers[i]
 	}
 	return out
 }
@@ -96,7 +92,7 @@ func (f *fanOut) ask(ctx context.Context, timeout time.Duration, q *pb.NodeQuery
 
 func (f *fanOut) coverage() *pb.Coverage {
 	c := &f.missing
-	for _, names := range []*[]string{&c.Unreachable, &c.Unsupported, &c.Disabled, &c.WithheldRegions} {
+	for _, names := range []*[]string{&c.Unreachable, &c.Disabled, &c.WithheldRegions} {
 		slices.Sort(*names)
 		*names = slices.Compact(*names)
 	}

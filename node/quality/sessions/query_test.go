@@ -101,7 +101,6 @@ func TestResultNamesMissingNodes(t *testing.T) {
 		c.start("cut")
 		c.Cut("asked", "cut")
 		c.start("failed").crash()
-		c.Add("old").Start()
 		asked.join("ann", "standup")
 		stopped.join("bob", "standup")
 		stopped.stop()
@@ -109,7 +108,7 @@ func TestResultNamesMissingNodes(t *testing.T) {
 		c.Apply(&meshpb.Command{Body: &meshpb.Command_ForgetNode{ForgetNode: &meshpb.ForgetNode{Node: "stopped"}}})
 		time.Sleep(time.Minute)
 
-		want := &pb.Coverage{Unreachable: []string{"cut", "failed", "stopped"}, Unsupported: []string{"old"}, Disabled: []string{"off"}}
+		want := &pb.Coverage{Unreachable: []string{"cut", "failed", "stopped"}, Disabled: []string{"off"}}
 		if got := asked.expect(everything, "ann").Coverage; !proto.Equal(got, want) {
 			t.Errorf("coverage: %v", got)
 		}

@@ -169,7 +169,7 @@ func (c *Client) sendHandles() {
 func (h *Hub) Follow(changes []roster.Change) {
 	for _, c := range changes {
 		if c.New != nil {
-			// Releases before v1.0.0 do not report when a session joined.
+			// Until the session's own node reports when it joined, this is the estimate.
 			h.packets.Session(c.New.Info.Sid, h.node.Now())
 		}
 	}

@@ -4,7 +4,7 @@ import "time"
 
 // A node releases the packets of one origin in order, so a chat message would wait for a file that its origin has
 // numbered earlier. A node therefore has several origins, and moves a sender to one of its own once it sends in bulk.
-// To other nodes, including those of v1.3.0, that looks like a sender that has changed nodes.
+// To other nodes, that looks like a sender that has changed nodes.
 
 const (
 	// bulkLanes is the number of origins for bulk senders. Further senders share them. Each adds to every Cursor.

@@ -133,9 +133,6 @@ func Label(d *roompb.Data) (sid string, sequence uint32) {
 // Add records a packet, and returns the packets that can now be delivered.
 func (l *Log) Add(d *roompb.Data, now time.Time) []*Entry {
 	e := &Entry{Data: d, at: before(now, d.AgeMs), size: proto.Size(d)}
-	if d.Origin == 0 { // from a release before v0.3.0
-		return l.retain(nil, e, now)
-	}
 	o := l.origin(d.Origin, now)
 	i, found := slices.BinarySearchFunc(o.waiting, d.Number, func(w *Entry, n uint64) int { return cmp.Compare(w.Number, n) })
 	switch {
@@ -223,10 +220,8 @@ func (l *Log) discardOldest(now time.Time) {
 	e := l.entries[0]
 	l.entries[0], l.entries = nil, l.entries[1:]
 	l.bytes -= e.size
-	if e.Origin != 0 {
-		l.origin(e.Origin, now).retained--
-		l.offerChanged = l.offerChanged || l.origins[e.Origin].retained == 0
-	}
+	l.origin(e.Origin, now).retained--
+	l.offerChanged = l.offerChanged || l.origins[e.Origin].retained == 0
 	if s := l.sessions[e.SenderSid]; s != nil {
 		s.expired = max(s.expired, e.Sequence)
 		if s.newest == e {

@@ -197,15 +197,9 @@ type Inbox struct {
 }
 
 func (i *Inbox) Take(p *roompb.Parcel, size int) bool {
-	switch {
-	case p.Run == i.run:
-	case p.Data.Origin != 0:
+	if p.Run != i.run {
 		// Runs come from the sender's clock, which may have been set back. The Log drops duplicates and fills gaps.
 		*i = Inbox{run: p.Run, last: p.Number - 1}
-	case p.Run < i.run:
-		return false
-	default:
-		*i = Inbox{run: p.Run}
 	}
 	i.parcels++ // duplicates are acknowledged again
 	i.bytes += size

@@ -121,9 +121,7 @@ func TestInboxRejectsStaleParcels(t *testing.T) {
 		{5, 5, 3, false}, // parcel 4 is still missing
 		{5, 4, 3, true},
 		{5, 9, 9, true}, // the sender dropped parcels 5 to 8
-		{4, 10, 1, false},
 		{6, 1, 1, true}, // the sender reopened the room
-		{5, 10, 9, false},
 	} {
 		if got := take(tt.run, tt.number, tt.oldest); got != tt.want {
 			t.Errorf("step %d: %v", i, got)

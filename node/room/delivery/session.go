@@ -14,7 +14,7 @@ const (
 	// replayWindow limits the replay from a sender that the client does not list. SDKs forget a sender 30 s after its
 	// last packet, so the client may have received older packets and would not recognize them.
 	replayWindow = 28 * time.Second
-	// blindReplayWindow applies instead if a release before v1.0.0 is involved, because there is no cursor to protect
+	// blindReplayWindow applies instead to a session that is not tracked, because there is no cursor to protect
 	// clients that never list a sender. It covers the detection of a failure and two attempts to resume.
 	blindReplayWindow = 10 * time.Second
 )
@@ -124,10 +124,7 @@ func (s *Session) Needs(e *Entry, r Receipts) bool {
 	if !r.At.IsZero() {
 		sid, sequence := Label(e.Data)
 		window := replayWindow
-		switch {
-		case e.Origin == 0 && sequence == 0:
-			window = 0
-		case e.Origin == 0 || !s.tracked:
+		if !s.tracked {
 			window = blindReplayWindow
 		}
 		if _, listed := r.Last[sid]; (!listed || sequence == 0) && r.At.Sub(e.at) > window {
@@ -145,5 +142,5 @@ func (s *Session) lacks(e *Entry, r Receipts) bool {
 			return sequence > last
 		}
 	}
-	return e.Origin == 0 || e.Number > s.cursor[e.Origin]
+	return e.Number > s.cursor[e.Origin]
 }

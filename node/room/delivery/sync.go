@@ -125,9 +125,6 @@ func (l *Log) Fetches(now time.Time, linked func(node string) bool) map[string]*
 func (l *Log) Supply(fetch Cursor, now time.Time) (out []*roompb.Data) {
 	oldest, previous := make(Cursor), make(Cursor)
 	for _, e := range l.entries {
-		if e.Origin == 0 {
-			continue
-		}
 		if after, asked := fetch[e.Origin]; asked && e.Number > after {
 			d := proto.CloneOf(e.Data)
 			d.AgeMs, d.First = ageMs(e.at, now), previous[e.Origin] != e.Number-1

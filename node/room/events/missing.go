@@ -146,8 +146,8 @@ func (l *Log) Answer(sids []string) *meshpb.SessionAnswer {
 	return &meshpb.SessionAnswer{States: states}
 }
 
-// Resolve reports the sessions in q that no other node accounts for. answers has an entry for each node that responded,
-// which is nil for a release before v1.0.0. complete is true if every node of the cluster did.
+// Resolve reports the sessions in q that no other node accounts for. answers has an entry for each node that responded.
+// complete is true if every node of the cluster did.
 func (l *Log) Resolve(q Query, answers map[string]*meshpb.SessionAnswer, complete bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -177,10 +177,6 @@ func (l *Log) evaluate(s *session, answers map[string]*meshpb.SessionAnswer, ove
 	ended := s.end != End{}
 	for node, a := range answers {
 		switch a.GetStates()[s.Info.Sid] {
-		case meshpb.SessionAnswer_UNKNOWN:
-			// A release before v1.0.0 reports its own sessions, and may have taken over one from before this node's
-			// restart.
-			settled = settled || a == nil && (node == s.Node && ended || s.Node == "")
 		case meshpb.SessionAnswer_LEFT:
 			settled = true
 		case meshpb.SessionAnswer_ABORTED:

@@ -76,8 +76,7 @@ func endIn(t *roompb.Tombstone) End {
 		livekit.DisconnectReason_PARTICIPANT_REMOVED, livekit.DisconnectReason_ROOM_DELETED:
 		return End{Reason: t.Reason, Certain: true}
 	}
-	// A member without a history either cannot resume, or belongs to a release before v1.0.0, which reports every end
-	// itself.
+	// A member without a history has no client, and cannot resume.
 	return End{Reason: t.Reason, Certain: t.MoveToken != "" || t.Member.History == nil}
 }
 

@@ -37,11 +37,11 @@ func (e *Exchange) Held(version uint64) (some, all bool) {
 // Alone reports whether no reachable node could hold a copy of the records.
 func (e *Exchange) Alone() bool {
 	for node, p := range e.peers {
-		if p.confirms && e.node.Linked(node) {
+		if p.serves && e.node.Linked(node) {
 			return false
 		}
 	}
-	return len(e.candidates()) == 0
+	return len(e.node.Standbys(e.record)) == 0
 }
 
 func (e *Exchange) handleConfirm(p *peer, c *roompb.Confirm) {
@@ -53,7 +53,7 @@ func (e *Exchange) handleConfirm(p *peer, c *roompb.Confirm) {
 // correctStaleOwner sends a peer the records that supersede its sessions. The node that wrote them may have failed
 // before it could reach that peer.
 func (e *Exchange) correctStaleOwner(node string) {
-	if records := e.roster.Superseding(node, maxRecordsSize); len(records) > 0 && !e.older[node] {
+	if records := e.roster.Superseding(node, maxRecordsSize); len(records) > 0 {
 		e.Tell(node, &roompb.Confirmed{Version: e.roster.Version(node), Superseding: records})
 	}
 }

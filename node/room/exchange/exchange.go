@@ -96,10 +96,10 @@ type peer struct {
 	synced  bool           // the peer was sent a snapshot on the current link session, so it can receive deltas
 	placed  bool           // listed in the placement record, rather than self-announced
 	partial *roompb.Roster // the parts of a snapshot that have arrived so far
-	// standby and confirms are from the peer's latest message. confirmed is the latest version that it has confirmed.
-	standby, confirms bool
-	confirmed         uint64
-	greetings         int // sent by GreetLateNodes
+	// standby and serves are from the peer's latest message. confirmed is the latest version that it has confirmed.
+	standby, serves bool
+	confirmed       uint64
+	greetings       int // sent by GreetLateNodes
 	reliableData
 	resyncState
 }
@@ -113,7 +113,7 @@ func New(node Node, room Room, members *roster.Roster, record *meshpb.Room, log 
 		peers:   make(map[string]*peer), former: make(map[string]bool), unknown: make(map[string]bool), asked: make(map[string]bool),
 	}
 	e.opened = node.Now()
-	e.recruited, e.older, e.recalled = make(map[string]time.Time), make(map[string]bool), make(map[string]bool)
+	e.recruited, e.recalled = make(map[string]time.Time), make(map[string]bool)
 	e.instance.Store(&Instance{Sid: record.Sid, Epoch: record.Epoch})
 	if _, err := members.Snapshot(node.Self(), &roompb.Roster{Version: e.version}); err != nil {
 		panic(err) // an empty snapshot is always valid
@@ -265,7 +265,6 @@ func (e *Exchange) encode(body proto.Message) ([]byte, error) {
 func (e *Exchange) Concerns(m *roompb.RoomMessage) bool { return instanceOf(m) == e.Instance() }
 
 func (e *Exchange) Receive(node string, m *roompb.RoomMessage) {
-	e.noteRelease(node, m)
 	if m.GetNotServed() != nil {
 		e.handleNotServed(node)
 		return
@@ -277,7 +276,7 @@ func (e *Exchange) Receive(node string, m *roompb.RoomMessage) {
 	if p == nil {
 		return
 	}
-	p.lastReceived, p.relinked, p.standby, p.confirms = e.node.Now(), false, m.Standby, m.Confirms
+	p.lastReceived, p.relinked, p.standby, p.serves = e.node.Now(), false, m.Standby, true
 	if m = p.assemble(m); m == nil {
 		return
 	}

@@ -14,8 +14,7 @@ const (
 )
 
 // snapshotParts returns this node's snapshot, in as many parts as its size requires. The parts have consecutive versions
-// that end at the current one, so that releases before v0.3.0 can apply the first as a snapshot and the others as
-// deltas.
+// that end at the current one, by which the receiver recognizes a missing one.
 func (e *Exchange) snapshotParts(tombstones []*roompb.Tombstone) []*roompb.Roster {
 	part := &roompb.Roster{Tombstones: tombstones}
 	size := proto.Size(part)

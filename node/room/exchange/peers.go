@@ -34,7 +34,6 @@ func (e *Exchange) Place(record *meshpb.Room) {
 }
 
 func (e *Exchange) Linked(node string) {
-	delete(e.older, node) // it may have been upgraded
 	p := e.peers[node]
 	if p == nil {
 		if (e.Instance().Epoch == 0 || e.former[node]) && e.node.Linked(node) {

@@ -84,8 +84,13 @@ func (e *Exchange) isSilent(p *peer, now time.Time) bool {
 // gone. Other nodes are kept, because they may be about to open the room.
 func (e *Exchange) handleNotServed(node string) {
 	delete(e.asked, node)
-	switch p := e.peers[node]; {
-	case p == nil:
+	delete(e.recalled, node)
+	p := e.peers[node]
+	if p == nil {
+		return
+	}
+	p.serves = false
+	switch {
 	case e.isSilent(p, e.node.Now()):
 		e.remove(node)
 		e.forget(node)

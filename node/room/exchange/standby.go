@@ -31,7 +31,6 @@ type standbyState struct {
 	recruited   map[string]time.Time // when each node was last asked to be a standby
 	lastRecruit time.Time
 	opened      time.Time
-	older       map[string]bool // nodes whose release keeps no tombstones
 	recalled    map[string]bool // nodes that have yet to answer Recall
 	lastRecall  time.Time
 }
@@ -76,26 +75,7 @@ func (e *Exchange) TellActive(body proto.Message) {
 }
 
 // holds reports whether a peer is keeping a copy of this node's records.
-func (e *Exchange) holds(p *peer) bool { return p.confirms && p.synced && e.node.Responsive(p.node) }
-
-// candidates returns the nodes that could hold a copy, in order of preference.
-func (e *Exchange) candidates() []string {
-	return slices.DeleteFunc(e.node.Standbys(e.record), func(node string) bool { return e.older[node] })
-}
-
-// noteRelease records whether the sender of a message can hold a copy.
-func (e *Exchange) noteRelease(node string, m *roompb.RoomMessage) {
-	absent := m.GetNotServed()
-	if e.older[node] = !m.Confirms; absent != nil {
-		e.older[node] = !absent.CanStandBy // the other fields are an echo of the request
-		if p := e.peers[node]; p != nil {
-			p.confirms = false
-		}
-	}
-	if absent != nil || e.older[node] {
-		delete(e.recalled, node)
-	}
-}
+func (e *Exchange) holds(p *peer) bool { return p.serves && p.synced && e.node.Responsive(p.node) }
 
 // Recruit asks for a standby, unless a node that is not draining has a copy. Call it periodically and after link changes.
 func (e *Exchange) Recruit() {
@@ -113,7 +93,7 @@ func (e *Exchange) Recruit() {
 	if len(e.Silent()) > 0 && now.Sub(e.opened) < recruitTimeout {
 		return // the room's other nodes are about to answer
 	}
-	for _, node := range e.candidates() {
+	for _, node := range e.node.Standbys(e.record) {
 		if copied && e.node.Draining(node) || now.Sub(e.recruited[node]).Abs() < recruitInterval {
 			continue
 		}
@@ -149,7 +129,7 @@ func (e *Exchange) Recall() {
 	}
 	e.lastRecall = now
 	clear(e.recalled)
-	for _, node := range slices.AppendSeq(e.candidates(), e.Nodes()) {
+	for _, node := range slices.AppendSeq(e.node.Standbys(e.record), e.Nodes()) {
 		if !e.recalled[node] && e.ask(node, &roompb.SnapshotRequest{Answer: true, Recall: true}) {
 			e.recalled[node] = true
 		}

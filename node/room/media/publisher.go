@@ -305,10 +305,6 @@ func (p *Publisher) UpdateVideo(u *livekit.UpdateLocalVideoTrack) {
 
 func (p *Publisher) Describe(m *roster.Member) {
 	m.Permission = p.Permission
-	// deny all; nodes before v0.1.0 would read an empty message as allow all
-	if m.Permission != nil && proto.Size(m.Permission) == 0 {
-		m.Permission = &livekit.SubscriptionPermission{TrackPermissions: []*livekit.TrackPermission{{}}}
-	}
 	for _, pub := range p.inOrder() {
 		m.Info.Tracks = append(m.Info.Tracks, proto.Clone(pub.info).(*livekit.TrackInfo))
 		for _, v := range pub.variants {

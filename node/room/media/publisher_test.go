@@ -10,12 +10,14 @@ import (
 	roompb "maille/proto/room"
 )
 
-// Nodes running the previous release interpret an empty permission as allowing everyone.
-func TestDenyAllPermissionIsNotEmpty(t *testing.T) {
+func TestEmptyPermissionDeniesAllOnOtherNodes(t *testing.T) {
 	p := &Publisher{Permission: new(livekit.SubscriptionPermission)}
 	m := &roster.Member{Member: &roompb.Member{Info: new(livekit.ParticipantInfo)}}
 	p.Describe(m)
-	if proto.Size(m.Permission) == 0 || !m.Restricted() || m.Permits(&livekit.ParticipantInfo{Identity: "bob", Sid: "PA_bob"}, "TR_1") {
+	if sent, err := proto.Marshal(m.Member); err != nil || proto.Unmarshal(sent, m.Member) != nil {
+		t.Fatal("the member cannot be sent")
+	}
+	if !m.Restricted() || m.Permits(&livekit.ParticipantInfo{Identity: "bob", Sid: "PA_bob"}, "TR_1") {
 		t.Errorf("reported permission %v", m.Permission)
 	}
 }

@@ -64,8 +64,7 @@ func New() *Roster {
 }
 
 const (
-	// LocalLimit is the number of a room's participants from which a node of a mesh admits no more. v1.1.0 rejects a
-	// longer report.
+	// LocalLimit is the number of a room's participants from which a node of a mesh admits no more.
 	LocalLimit = 5000
 	// MaxMembers limits a node's report. It leaves room for the joins that were under way at LocalLimit.
 	MaxMembers = 6000

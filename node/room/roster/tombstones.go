@@ -173,8 +173,8 @@ func (m *Member) AsTombstone() *roompb.Tombstone {
 	return &roompb.Tombstone{Member: m.Member, Node: m.Node}
 }
 
-// Stale reports whether a record's session has ended or has had a later owner. The records of releases before v1.0.0
-// are never stale, because their owners would not find out.
+// Stale reports whether a record's session has ended or has had a later owner. A member without a history is never
+// stale, because it cannot change owners.
 func (r *Roster) Stale(m *roompb.Member) bool {
 	t := r.Tombstone(m.Info.GetSid())
 	if t == nil || m.History == nil {

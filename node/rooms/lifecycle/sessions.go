@@ -2,7 +2,6 @@ package lifecycle
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"strconv"
 	"sync"
@@ -32,7 +31,7 @@ const (
 // of two writes does not matter.
 var noteKind = store.Kind{Name: "presumed departures", Prefix: "departure/", MaxEntries: maxNotes, MaxBytes: 16 << 20, Life: noteLife}
 
-// queryMethod asks a node about sessions. Releases before v1.0.0 return ErrAbsent.
+// queryMethod asks a node about sessions.
 const queryMethod = cluster.Method[*meshpb.SessionQuery, *meshpb.SessionAnswer]("QuerySessions")
 
 // sessionNode implements events.Node.
@@ -87,7 +86,7 @@ func (s *Service) resolve(q events.Query) {
 	for _, node := range nodes {
 		s.cfg.Faults.Unit(fault.Service, nil, "peer", node).Go(&wg, func() {
 			a, err := queryMethod.Call(ctx, c, node, cluster.Scope{}, &meshpb.SessionQuery{Sids: q.Sids})
-			if err == nil || errors.Is(err, cluster.ErrAbsent) {
+			if err == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				answers[node] = a

@@ -16,8 +16,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// scopedField is the number of a field that LiveKit's messages do not define, so JSON omits it and releases before
-// v0.3.0 ignore it. It marks a stored rule or a forwarded request that comes from a key with a scope. The scope itself
+// scopedField is the number of a field that LiveKit's messages do not define, so JSON omits it.
+// It marks a stored rule or a forwarded request that comes from a key with a scope. The scope itself
 // follows from the room, so renaming a scope or rotating its key does not lift the restriction.
 const scopedField = 60001
 

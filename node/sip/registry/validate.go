@@ -81,7 +81,7 @@ func (r *Registry) checkOutbound(old, t *livekit.SIPOutboundTrunkInfo) error {
 }
 
 // CheckDialing validates the fields of an outbound trunk that an INVITE contains unescaped. Calls must check them too,
-// because releases before v0.3.0 store any value.
+// because a stored trunk may never have been validated.
 func CheckDialing(t *livekit.SIPOutboundTrunkInfo) error {
 	if !isAddress(t.Address) {
 		return invalid("address is %.64q: set it to the SIP provider's host or host:port, without the sip: scheme", t.Address)

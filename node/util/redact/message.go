@@ -44,7 +44,7 @@ func redactOutput(m proto.Message) {
 		for i, u := range m.Urls {
 			m.Urls[i] = URL(u)
 		}
-	case *livekit.StreamInfo: // a release before v0.3.0 may have hidden less
+	case *livekit.StreamInfo: // a stored URL may hide less
 		m.Url = URL(m.Url)
 	case *livekit.TrackEgressRequest:
 		if socket, ok := m.Output.(*livekit.TrackEgressRequest_WebsocketUrl); ok {

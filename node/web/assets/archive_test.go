@@ -1,7 +1,6 @@
 package assets
 
 import (
-	"strings"
 	"testing"
 
 	"maille/mesh/rpc"
@@ -11,24 +10,6 @@ import (
 func TestLatestReleaseIsArchived(t *testing.T) {
 	if len(archived()[version.Release]) == 0 {
 		t.Errorf("run sh deploy/archive-pages.sh %s, and commit the archive", version.Release)
-	}
-}
-
-func TestFilesOfVersion130(t *testing.T) {
-	h := Unbundled("node/web/page")
-	const hash = "5e068d6836057853e1bc95a8" // of app.js, from the HTML of v1.3.0
-	for url, want := range map[string]string{
-		"/assets/app.js?v=" + hash:                    cacheForever,
-		"/assets/app.js?v=" + strings.Repeat("0", 24): Revalidate,
-		"/assets/app.js":                              Revalidate,
-	} {
-		w := get(h, url)
-		if got := w.Header().Get("Cache-Control"); got != want || hashOf(w.Body.Bytes()) != hash {
-			t.Errorf("%s: HTTP %d with %q", url, w.Code, got)
-		}
-	}
-	for _, name := range []string{"index.html", "", "browser", "..%2f..%2fmeet%2fpage%2fmain.js"} {
-		expectMissing(t, h, "/assets/"+name)
 	}
 }
 

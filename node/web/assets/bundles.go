@@ -7,8 +7,6 @@
 //
 //   - archive.go: a node has the files of the release before it, also for tabs that outlive the upgrade.
 //   - peers.go: it downloads the bundles of any other release from a peer that runs it.
-//   - unbundled.go: the page of v1.3.0 has no bundles, and asks for its source files. Nodes of v1.3.0 answer 404 for a
-//     bundle, and the page retries until it reaches another node (page/browser/loader.js).
 package assets
 
 import (
@@ -77,7 +75,7 @@ type bundleHandler struct {
 func (h bundleHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	f, ok := h.find(r.PathValue("name"))
 	if !ok {
-		notFound(w, r)
+		NotFound(w, r)
 		return
 	}
 	f.serve(w, r, cacheForever)
@@ -98,8 +96,8 @@ func (h bundleHandler) find(hashedName string) (file, bool) {
 	return h.peers.find(id)
 }
 
-// notFound keeps the response out of caches, because another node may have the file.
-func notFound(w http.ResponseWriter, r *http.Request) {
+// NotFound keeps the response out of caches, because another node may have the file.
+func NotFound(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Cache-Control", "no-store")
 	http.NotFound(w, r)
 }

@@ -2,7 +2,6 @@ package assets
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"maps"
 	"slices"
@@ -17,7 +16,7 @@ import (
 	"maille/node/cluster"
 )
 
-// bundlesMethod returns all bundles of a node's own release, as pack encodes them. Nodes of v1.3.0 lack it.
+// bundlesMethod returns all bundles of a node's own release, as pack encodes them.
 const bundlesMethod cluster.Method[*emptypb.Empty, *wrapperspb.BytesValue] = "GetPageBundles"
 
 const (
@@ -88,7 +87,7 @@ func (p *Peers) downloadMissing() {
 			continue
 		}
 		files, err := p.download(node)
-		if err != nil && !errors.Is(err, cluster.ErrAbsent) {
+		if err != nil {
 			p.log.Warn("failed to download the page of another release", "node", node, "version", version, "err", err)
 		}
 		p.store(version, files)

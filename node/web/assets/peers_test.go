@@ -43,7 +43,7 @@ func newMixedCluster(t *testing.T) *mixedCluster {
 	return c
 }
 
-// add starts a peer that answers with packed. If that is nil, it behaves like v1.3.0.
+// add starts a peer that answers with packed. If that is nil, it does not answer the call.
 func (c *mixedCluster) add(name, version string, packed []byte) {
 	node := c.net.Add(name)
 	c.versions[name] = version
@@ -67,7 +67,7 @@ func (c *mixedCluster) expectDownloads(t *testing.T, want int32) {
 func TestReleaseIsDownloadedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, next := newMixedCluster(t), releaseOf("// the next release")
-		c.add("a", "v1.3.0", nil)
+		c.add("a", "v1.4.0", nil)
 		c.add("b", "own", pack(releaseOf("// not needed")))
 		c.add("c", "v9", pack(next))
 		c.add("d", "v9", pack(next))

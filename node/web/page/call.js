@@ -10,7 +10,7 @@ import { initialCall } from "./state/call.js";
 import { CallStore } from "./state/callstore.js";
 import { receiveMessage, settleMessage } from "./state/chat.js";
 import { ChatFiles } from "./state/chatfiles.js";
-import { ChatHistory } from "./state/chathistory.js";
+import { followHistory } from "./state/chathistory.js";
 import { UNNAMED } from "./state/companion.js";
 import { Demo } from "./state/demo.js";
 import { Inbox } from "./state/inbox.js";
@@ -103,7 +103,8 @@ export class Call extends CallStore {
   }
 
   #connectSession() {
-    const { session, controller } = this, history = this.state.room.keys ? null : new ChatHistory(this, session);
+    const { session, controller } = this;
+    if (!this.state.room.keys) followHistory(this, session);
     const inbox = new Inbox(this, (topic, payload) => this.feature?.serverMessage?.(topic, payload));
     session.on = {
       event: (event) => controller.dispatch(event),
@@ -111,10 +112,7 @@ export class Call extends CallStore {
       arrivals: (joined, left) => this.update(announceArrivals, joined, left),
       packet: (packet) => inbox.receive(packet),
       decrypted: (message) => this.update(receiveMessage, message),
-      receipt: (receipt) => {
-        this.update(settleMessage, receipt);
-        history?.keep(receipt);
-      },
+      receipt: (receipt) => this.update(settleMessage, receipt),
       measured: () => this.update((state) => {
         roomChanged(state, session.report());
         observeConnection(state, [...session.stats.sent?.values() ?? []], controller.track("microphone"));

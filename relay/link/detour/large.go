@@ -3,8 +3,7 @@ package detour
 import "time"
 
 // Bit errors and filters hit large packets, while small pings still pass. A large ping costs as much as a video packet,
-// so those are only sent after a session has lost large packets, and before traffic returns from a detour. A peer that
-// runs v1.2.0 answers them on no route, which leaves the decision to the small ones.
+// so those are only sent after a session has lost large packets, and before traffic returns from a detour.
 
 const (
 	// A route that answers largeEvidence large pings in a row carries them, and one that misses as many filters them.

@@ -92,7 +92,6 @@ export const emptyState = (title, advice) =>
 /** @type {Record<string, (names: string) => string>} */
 const GAPS = {
   unreachable: (names) => `The history of ${names} cannot be read. Check the overview.`,
-  unsupported: (names) => `The release on ${names} keeps no session history.`,
   disabled: (names) => `Session history is turned off on ${names} (history.enabled).`,
   withheld_regions: (names) => `Some sessions may not leave ${names}. Open the console of a node there.`,
 };

@@ -57,8 +57,8 @@ func AttendanceOf(p *meetpb.Poll) Attendance {
 	return a
 }
 
-// OutcomeOf returns "" for a poll that decides nothing: a quick one, one that is not counted yet, or a vote of v1.3.0,
-// which had no rules. byCastingVote is true if a casting vote has broken a tie.
+// OutcomeOf returns "" for a poll that decides nothing: a quick one, one that is not counted yet, or a vote that is
+// stored without rules. byCastingVote is true if a casting vote has broken a tie.
 func OutcomeOf(p *meetpb.Poll) (_ document.Outcome, byCastingVote bool) {
 	switch {
 	case p.Cancellation != meetpb.Poll_NONE:

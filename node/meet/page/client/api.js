@@ -13,7 +13,7 @@ import { isEncrypted, leadsElsewhere } from "./links.js";
  * @property {boolean} minutes whether a language model is configured
  * @property {boolean} [unverified] the rules need an address that the provider has not verified
  * @property {Brand} [brand]
- * @property {AccessibilityStatement} [accessibility] v1.3.0 sends none
+ * @property {AccessibilityStatement} [accessibility]
  * @property {number} [chat_file_bytes] the largest file in the chat, if the operator allows any
  */
 

@@ -5,7 +5,7 @@ import { editionsOf } from "./editions.js";
 /** @import { Item, Segment } from "./timeline.js" */
 
 /**
- * @typedef {object} Minutes those of earlier releases have no times
+ * @typedef {object} Minutes stored ones may have no times
  * @property {string} [language]
  * @property {string[]} [participants]
  * @property {string} summary
@@ -36,7 +36,7 @@ import { editionsOf } from "./editions.js";
 /**
  * @param {string} text
  * @param {number} time 0 if a host has added the entry
- * @param {Evidence} [evidence] minutes up to v1.3.0 have none
+ * @param {Evidence} [evidence] stored minutes may have none
  * @returns {Entry}
  */
 function entryOf(text, time = 0, evidence) {

@@ -1,7 +1,7 @@
 // @ts-check
 // Lists and creates the user's meetings.
 import { ApiError, request } from "../client/api.js";
-import { isEncrypted, meetingIn } from "../client/links.js";
+import { meetingIn } from "../client/links.js";
 
 /** @import { Meeting, Session } from "../client/api.js" */
 /** @import { Context } from "./context.js" */
@@ -35,6 +35,5 @@ export async function meetNow({ session, enter }) {
 export async function createMeeting({ navigate }, fields) {
   const encrypted = "encrypted" in fields;
   const { path } = await request("POST", MEETINGS, { ...fields, webinar: "webinar" in fields, encrypted });
-  if (encrypted && !isEncrypted(meetingIn(path))) throw new ApiError("not_encrypted"); // as by a node of v1.3.0
   await navigate(`${path}#settings`);
 }

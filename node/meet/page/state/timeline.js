@@ -15,7 +15,7 @@
  * @property {string} [version] of a document that is ready
  * @property {string} [export] the URL for a word processor
  * @property {"processing" | "failed"} [rewrite]
- * @property {Progress} [progress] queued minutes have none, and neither have those that an earlier release writes
+ * @property {Progress} [progress] queued minutes have none
  * @property {number} [part] from 1, if a recording has several files
  * @property {number} [parts]
  * @property {import("./missingmedia.js").Gap[]} [missing]

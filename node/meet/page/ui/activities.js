@@ -15,12 +15,11 @@ import { showScreen } from "./shell.js";
 export async function showActivities(context) {
   const plan = new GroupPlan(context.client), archive = new PollArchive(context);
   const readCouncil = () => archive.agenda.readCouncil();
-  // A node of v1.3.0 lacks the route, which must not take the groups and the polls with it.
-  const [council] = await Promise.all([readCouncil().catch(() => undefined), plan.load(), archive.load()]);
+  const [council] = await Promise.all([readCouncil(), plan.load(), archive.load()]);
   if (context.signal.aborted) return;
   showScreen(() => hostScreen("activities", context,
     box("columns activity",
-      council ? councilCard(council, readCouncil) : box("card wide", hint(t("councilUnavailable"))),
+      councilCard(council, readCouncil),
       planCard(plan, Boolean(context.session.provider)), pollsCard(archive))));
 }
 

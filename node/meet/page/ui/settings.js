@@ -52,10 +52,9 @@ function accessCard(settings) {
 function presetsCard(settings) {
   const { feedback, client } = settings.context, { meeting } = settings.state;
   const switches = PRESET_SWITCHES.filter(([name]) => !client.encrypted || !["webinar", "chat_history"].includes(name));
-  const stored = { private_chat: true, ...meeting }; // a node of v1.3.0 omits that field
   return box("card stack", heading("h2", t("presets")),
     actionForm(feedback, "save-presets", (fields) => settings.savePresets(fields),
-      switches.map(([name, label]) => switchField(name, label, stored[name])),
+      switches.map(([name, label]) => switchField(name, label, meeting[name])),
       field(t("chatMode"), select({ id: "preset-chat", name: "chat", defaultValue: meeting.chat }, chatModes())),
       box("row", submitButton(feedback, t("save"), { id: "save-presets", class: "tonal" }))));
 }

@@ -16,7 +16,7 @@ const (
 	recheckInterval = 10 * time.Minute
 	// trialTimeout is how long a trial blocks the network's next one. A slow join takes 15 s, and its sample 5 s more.
 	trialTimeout = 30 * time.Second
-	// A trial yields no sample if the client uses TURN or cannot connect, or if the node runs a release before v1.0.0.
+	// A trial yields no sample if the client uses TURN or cannot connect.
 	// The region's next trial then waits for retryDelay, which grows by retryFactor each time.
 	retryDelay  = 2 * time.Minute
 	retryFactor = 8

@@ -12,8 +12,7 @@ import (
 	"maille/node/telemetry/traces"
 )
 
-// RPCs between nodes carry the trace in their metadata (W3C Trace Context). Nodes running releases before v0.2.0 ignore
-// it and do not send it.
+// RPCs between nodes carry the trace in their metadata (W3C Trace Context).
 var w3c propagation.TraceContext
 
 // carrier adapts gRPC metadata for the OpenTelemetry propagator.

@@ -1,6 +1,6 @@
 // @ts-check
-// Retries the download of a bundle. During a rolling upgrade, a load balancer can send the request to a node of v1.3.0,
-// which has no bundles.
+// Retries the download of a bundle. During a rolling upgrade, a load balancer can send the request to a node that
+// is stopping, or that cannot get the bundle from a peer.
 
 /** If one node in ten has the bundle and the load balancer picks at random, 0.2% of downloads fail. */
 const ATTEMPT_LIMIT = 60;

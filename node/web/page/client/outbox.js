@@ -13,9 +13,8 @@
  * @property {string} id
  * @property {object[]} packets
  * @property {number} sequence of its last packet in the current session, or 0
- * @property {number} sentAt when the room first carried it, or 0
  *
- * @typedef {{id: string, delivered: boolean, sentAt: number}} Receipt
+ * @typedef {{id: string, delivered: boolean}} Receipt
  */
 
 export class Outbox {
@@ -42,17 +41,13 @@ export class Outbox {
    * @param {object[]} packets
    */
   add(id, packets) {
-    this.#entries.push({ id, packets, sequence: 0, sentAt: 0 });
+    this.#entries.push({ id, packets, sequence: 0 });
   }
 
-  /**
-   * Sends what the current session has not carried yet. After a resume, data.js repeats the rest.
-   * @param {number} now
-   */
-  flush(now) {
+  /** Sends what the current session has not carried yet. After a resume, data.js repeats the rest. */
+  flush() {
     for (const entry of this.#entries.filter(({ sequence }) => !sequence)) {
       entry.sequence = entry.packets.map((packet) => this.#send(packet)).at(-1) ?? 0;
-      if (entry.sequence) entry.sentAt ||= now;
     }
   }
 
@@ -80,9 +75,9 @@ export class Outbox {
    */
   #settle(settled, delivered) {
     this.#entries = this.#entries.filter((entry) => !settled.includes(entry));
-    for (const { id, sentAt, sequence, packets } of settled) {
+    for (const { id, sequence, packets } of settled) {
       if (!delivered && sequence) this.#withdraw?.(sequence - packets.length + 1, sequence);
-      this.#onReceipt({ id, delivered, sentAt });
+      this.#onReceipt({ id, delivered });
     }
   }
 }

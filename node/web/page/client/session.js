@@ -62,7 +62,7 @@ const GATHERING_TIME = 3000;
 /** In ms. An ICE restart shows in the connection's state only once its checks begin. */
 const RESTART_DELAY = 300;
 const LEAVE = { leave: { reason: Reason.CLIENT_INITIATED, action: Action.DISCONNECT } };
-const NO_FEATURES = { sharedAudio: false, fullRoster: false, dataReceipts: false, recordsChat: false };
+const NO_FEATURES = { sharedAudio: false, fullRoster: false };
 
 const ignore = () => {};
 
@@ -135,7 +135,7 @@ export class Session {
     return {
       send: (packet) => this.data.sendUnnumbered(packet),
       sealed: (id, packets) =>
-        (packets ? this.#enqueue(id, packets) : this.on.receipt({ id, delivered: false, sentAt: 0 })),
+        (packets ? this.#enqueue(id, packets) : this.on.receipt({ id, delivered: false })),
       opened: (message) => this.on.decrypted(message),
       changed: () => this.on.changed(),
       keyframe: () => this.publications.requestKeyframes(),
@@ -156,10 +156,7 @@ export class Session {
 
   get subscriber() { return this.#peers?.subscriber; }
 
-  /** Those of the media node. An older one announces some only after its first message. */
   get #features() { return this.socket?.features ?? NO_FEATURES; }
-
-  get recordsChat() { return this.#features.recordsChat; }
 
   /** @returns {Room} */
   report() {
@@ -236,8 +233,7 @@ export class Session {
   #flush() {
     if (this.recovering || this.ended) return;
     this.#dropForbidden();
-    this.#outbox.flush(Date.now());
-    if (!this.#features.dataReceipts) this.#acknowledge(this.data.sequence ?? 0);
+    this.#outbox.flush();
   }
 
   /** Gives up the messages that the node would reject. */
@@ -435,7 +431,7 @@ export class Session {
   #receive(message) {
     const { roster, publications } = this, peers = this.#peers;
     // The node acknowledges an audience's reactions, even while it may send nothing else.
-    if (this.#features.dataReceipts && (maySendData(roster.self) || inAudience(roster.self))) this.data.retry();
+    if (maySendData(roster.self) || inAudience(roster.self)) this.data.retry();
     if (message.pongResp) noteServerTime(message.pongResp);
     else if (message.answer) peers?.answered(message.answer);
     else if (message.offer) peers?.subscriber.offered(message.offer);

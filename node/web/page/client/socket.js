@@ -1,7 +1,6 @@
 // The signalling WebSocket: opens it, finds the reason of a failure, and detects a lost connection by pings.
 import { encodeRequest, decodeResponse } from "./messages.js";
 import { PingTimeout } from "./pingtimeout.js";
-import { V130 } from "./v130.js";
 
 const OPEN_TIMEOUT = 12000, FIRST_TIMEOUT = 5000;
 const PROTOCOL = 16; // the signal protocol version the page speaks
@@ -19,7 +18,7 @@ export class Refused extends Error {
 export function query(token, region, resume) {
   const q = new URLSearchParams({
     access_token: token, auto_subscribe: "0", adaptive_stream: "1", protocol: String(PROTOCOL), version: "1.1.0", other_sdks: "maille-page",
-    page_messages: "1",
+    page_messages: "1", // for a media node of v1.4.0
   });
   // Nodes move a session to another node only for clients that accept a new DTLS certificate. Others have to rejoin.
   if (/Chrome\//.test(navigator.userAgent)) q.set("sdk", "js");
@@ -86,19 +85,10 @@ export class Socket {
     }
     if (message.pongResp) this.rtt = Math.max(0, Date.now() - message.pongResp.lastPingTimestamp);
     if (!this.first) {
-      this.negotiate((message.join ?? message.reconnect)?.serverInfo);
       this.settle(message);
       return;
     }
-    if (this.v130) message = this.v130.upgrade(message);
-    if (message) this.on.message(message);
-  }
-
-  // negotiate sets features, the media node's PageFeatures. proto/livekit/doc.go describes the negotiation.
-  negotiate(serverInfo) {
-    this.v130 = serverInfo?.pageFeatures ? null : new V130(serverInfo);
-    /** @type {import("./messages.js").PageFeatures} */
-    this.features = serverInfo?.pageFeatures ?? this.v130.features;
+    this.on.message(message);
   }
 
   // keepAlive starts the pings, with the interval and timeout from the JoinResponse in seconds.
@@ -121,12 +111,15 @@ export class Socket {
     this.send({ pingReq: { timestamp: Date.now(), rtt: Math.round(this.rtt) } });
   }
 
+  /** @returns {import("./messages.js").PageFeatures | undefined} those of the media node */
+  get features() { return (this.first.join || this.first.reconnect)?.serverInfo?.pageFeatures; }
+
   // node is the name of the media node.
   get node() { return (this.first.join || this.first.reconnect)?.serverInfo?.nodeId.replace(/^ND_/, ""); }
 
   /** @param {import("./messages.js").SignalRequestInit} request */
   send(request) {
-    if (this.ws.readyState === WebSocket.OPEN) this.ws.send(encodeRequest(this.v130?.downgrade(request) ?? request));
+    if (this.ws.readyState === WebSocket.OPEN) this.ws.send(encodeRequest(request));
   }
 
   end() {

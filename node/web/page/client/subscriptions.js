@@ -32,7 +32,7 @@ export class Subscriptions {
 
   /**
    * Call this for each new socket, before hear.
-   * @param {import("./messages.js").PageFeatures} features
+   * @param {{sharedAudio: boolean, fullRoster: boolean}} features
    */
   connected(features) {
     this.#sharable = features.sharedAudio;

@@ -23,7 +23,7 @@ import { isCompanion } from "./silence.js";
 export const UNNAMED = "true";
 /** In ms. A request can be lost with the connection. */
 const RESEND_INTERVAL = 5000;
-/** For one session and one value. The meeting service of v1.3.0 refuses every attempt. */
+/** For one session and one value. */
 const ATTEMPT_LIMIT = 6;
 const TOPIC = "companion";
 

@@ -34,7 +34,7 @@ const DEFAULTS = {
 /** @typedef {typeof DEFAULTS} Preferences */
 
 /**
- * Where each is stored. The keys are those of earlier releases. "{meeting}" stands for the meeting's ID.
+ * Where each is stored. The keys must not change. "{meeting}" stands for the meeting's ID.
  * @type {Record<keyof Preferences, [typeof memory, string]>}
  */
 const KEYS = {

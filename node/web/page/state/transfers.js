@@ -78,7 +78,7 @@ export function uploaded(state, key, attachment) {
   const changes = { file: attachment, privacy: message.privacy && to && { ...message.privacy, to } };
   amendMessage(state, key, { ...changes, delivery: "pending" });
   change(state, key, { status: "done", source: undefined, attachment, content });
-  if (to?.length === 0) return settleMessage(state, { id: message.id, delivered: false, sentAt: 0 });
+  if (to?.length === 0) return settleMessage(state, { id: message.id, delivered: false });
   deliver(state, { ...message, ...changes });
   announce(state, t("fileUploaded", { name: attachment.name }), { polite: true });
 }

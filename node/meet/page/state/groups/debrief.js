@@ -86,9 +86,9 @@ export class Debrief extends Store {
   /** The user's room has its own chat. */
   get chats() { return this.state.chats.filter(({ room }) => room !== this.#call.state.room.name); }
 
-  /** @param {{id?: string, from?: string, text: string}} message a node of v1.3.0 sends no ID */
+  /** @param {{id: string, from?: string, text: string}} message */
   announce({ id, from = "", text }) {
-    const timestamp = serverTime(), announcement = { id: id ?? String(timestamp), from, text, timestamp };
+    const announcement = { id, from, text, timestamp: serverTime() };
     this.#save((state) => { state.announcements = [...state.announcements, announcement].slice(-ANNOUNCEMENT_LIMIT); });
     this.#call.update((state) => {
       show(state, [announcement]);

@@ -125,8 +125,8 @@ export class Groups extends Store {
   get latecomers() { return this.state.overview.latecomers ?? []; }
 
   /** @param {{id?: string, from?: string, text?: string}} announcement of the server: a host's message, or a change */
-  announced({ text, ...sender }) {
-    if (text) this.debrief.announce({ text, ...sender });
+  announced({ id = "", from, text }) {
+    if (text) this.debrief.announce({ id, from, text });
     else this.#feed.wake();
   }
 

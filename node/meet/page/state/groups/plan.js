@@ -7,9 +7,6 @@ import { GROUP_LIMIT, defaultName } from "./layout.js";
 
 /** @import { MeetingClient } from "../../client/api.js" */
 
-/** Finds the addresses in a list for a node of v1.3.0, which cannot read the list itself. */
-const ADDRESS = /[^\s,;<>"()]+@[^\s,;<>"()]+/g;
-
 /**
  * @typedef {{key: number, name: string, members: string}} Row members is the text that the host has entered
  *
@@ -81,7 +78,7 @@ export class GroupPlan extends Store {
 
   async save() {
     const { rows, choose, mayReturn, minutes } = this.state;
-    const groups = rows.map(({ name, members: list }) => ({ name, list, members: list.match(ADDRESS) ?? [] }));
+    const groups = rows.map(({ name, members: list }) => ({ name, list }));
     const plan = { groups, choose, may_return: mayReturn, minutes: Number(minutes) };
     const { saved, unknown, problems = [] } = await this.#client.post("/groups/plan", plan);
     this.set({ problems });

@@ -16,7 +16,7 @@ import { keyOf } from "./results.js";
  * @property {"pending" | "counted" | "refused"} state
  * @property {{choice: number, nonce: string}} [content] while it is pending
  * @property {string} [receipt] of a secret ballot
- * @property {number} [choice] with the receipt, unless a page of v1.3.0 has stored that, which the server had chosen
+ * @property {number} [choice] with the receipt; a stored entry may lack it
  * @property {string} [error] the code of a refusal
  *
  * @typedef {object} State

@@ -11,10 +11,9 @@ import { Store } from "../../../../web/page/state/store.js";
  * @property {Candidate[]} people
  * @property {string[]} voters like proxies, what the server proposes from the earlier votes
  * @property {Proxy[]} proxies
- * @property {string[]} [missing] those who had a ballot, and have none now; v1.3.0 sends neither this nor the rest
- * @property {number} [members] the length of the meeting's list
- * @property {Rules} [rules]
- * @property {boolean} [may_limit] all nodes know other audiences than everyone
+ * @property {string[]} missing those who had a ballot, and have none now
+ * @property {number} members the length of the meeting's list
+ * @property {Rules} rules
  *
  * @typedef {object} State
  * @property {Candidate[]} people
@@ -80,9 +79,9 @@ export function removeProxy(state, key) {
 /** @extends {Store<State>} */
 export class Electorate extends Store {
   /** @param {Voters} proposal */
-  constructor({ people, voters, proxies, missing }) {
+  constructor({ people, voters, proxies }) {
     super({ people, voters: [], proxies: [], lastKey: 0 });
-    this.update(chooseVoters, missing || voters.length ? ({ id }) => voters.includes(id) : isIdentified);
+    this.update(chooseVoters, ({ id }) => voters.includes(id));
     for (const proxy of proxies) this.update(addProxy, proxy);
   }
 

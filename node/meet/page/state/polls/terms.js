@@ -21,12 +21,11 @@ export class Terms extends Store {
    * A poll that is opened in a group stays there, unless the chair says otherwise.
    * @param {import("./results.js").Poll} poll
    * @param {Place} place
-   * @param {boolean} [mayLimit] all nodes know other audiences than everyone
    */
-  constructor({ kind }, place, mayLimit) {
-    super({ audience: place.inGroup && mayLimit ? "room" : "everyone", majority: "" });
+  constructor({ kind }, place) {
+    super({ audience: place.inGroup ? "room" : "everyone", majority: "" });
     this.place = place;
     const limited = [...place.groupsOpen ? ["room"] : [], ...kind === "quick" ? [] : ["voters"]];
-    this.audiences = ["everyone", ...mayLimit ? limited : []];
+    this.audiences = ["everyone", ...limited];
   }
 }

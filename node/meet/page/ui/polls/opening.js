@@ -25,8 +25,9 @@ import { electorateForm } from "./electorate.js";
 export async function askToOpen(polls, poll) {
   const { agenda } = polls, place = polls.place();
   if (poll.kind === "quick" && !place.groupsOpen) return agenda.open(poll);
-  const voters = await agenda.readVoters(), terms = new Terms(poll, place, voters.may_limit);
+  const terms = new Terms(poll, place);
   if (poll.kind === "quick") return askAudience(polls, poll, terms);
+  const voters = await agenda.readVoters();
   const ofMembers = voters.members && !place.inGroup;
   return ofMembers ? askMembers(polls, poll, terms) : askVoters(polls, poll, terms, voters);
 }
@@ -43,13 +44,12 @@ function audienceField(terms) {
 /**
  * @param {Poll} poll
  * @param {Terms} terms
- * @param {{majority: string} | undefined} rules undefined on a node of v1.3.0, which knows no terms
+ * @param {{majority: string}} rules
  */
 const termsFields = (poll, terms, rules) => box("terms",
   hint([`${t(`poll_${poll.kind}`)}. ${t(`poll_${poll.kind}_hint`)}`, terms.place.webinar && t("voteWebinarHint")]
     .filter(Boolean).join(" ")),
-  rules && majorityField("vote-majority", terms.state.majority || rules.majority,
-    (majority) => terms.set({ majority })),
+  majorityField("vote-majority", terms.state.majority || rules.majority, (majority) => terms.set({ majority })),
   audienceField(terms));
 
 /**
@@ -111,7 +111,7 @@ function askVoters({ agenda }, poll, terms, proposal) {
   const dialog = openWideDialog(poll.question, "electorate", () => {
     const { voters, proxies } = electorate.state;
     return {
-      body: electorateForm(electorate, proposal.missing ?? [], feedback, open),
+      body: electorateForm(electorate, proposal.missing, feedback, open),
       footer: [
         termsFields(poll, terms, proposal.rules),
         box("row end",

@@ -18,7 +18,7 @@ import { SCENES } from "./scenes.js";
  */
 
 export const BLUR = "blur", OWN = "own";
-/** Release v1.3.0 stores only whether the filter is on, which then means blur. */
+/** If the filter is on and no choice is stored, it blurs. */
 const CHOICE_KEY = "background";
 
 /** @extends {Store<State>} */

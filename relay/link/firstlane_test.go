@@ -5,16 +5,14 @@ import (
 	"testing/synctest"
 
 	"github.com/quic-go/quic-go"
-	"google.golang.org/protobuf/proto"
 
 	"maille/relay/wire"
 
 	linkpb "maille/proto/link"
 )
 
-// A legacy node dials several media connections. One is accepted. The others are refused before the welcome is sent,
-// which makes the node back off before it retries.
-func TestLegacyPeerDialsMediaConnections(t *testing.T) {
+// A lane that is open already is refused before the welcome is sent, which makes the peer back off before it retries.
+func TestLaneIsAcceptedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene(t)
 		defer s.stop()
@@ -40,9 +38,7 @@ func TestLegacyPeerDialsMediaConnections(t *testing.T) {
 	})
 }
 
-// A legacy node that accepted the session sends video only once it has a media connection. This node opens that
-// connection and reopens it when it closes.
-func TestLegacyPeerGetsMediaConnection(t *testing.T) {
+func TestDialerReopensTheFirstLane(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, ca := newNetwork(t, 1), newTestCA(t)
 		a := startNode(t, n, ca.issue(t, "a"), "a", "10.0.0.1")
@@ -92,15 +88,6 @@ func TestLegacyPeerGetsMediaConnection(t *testing.T) {
 		a.stop()
 		n.Close()
 	})
-}
-
-// On older nodes, the sender field of a track request is a list of nodes. Those nodes send and expect exactly these
-// bytes, and refuse a request whose list is empty.
-func TestTrackRequestIsBackwardCompatible(t *testing.T) {
-	b, err := proto.Marshal(TrackRef{Room: "r", ID: "TR_v"}.message("paris"))
-	if want := "\n\x01r\x12\x04TR_v\x1a\x05paris"; err != nil || string(b) != want {
-		t.Errorf("%q, %v; want %q", b, err, want)
-	}
 }
 
 // plainQUIC configures a connection that does not use package quicio.
