@@ -63,10 +63,10 @@ func (s *Service) session(c *webapi.Call) (any, error) {
 
 // noteUser runs whenever a page loads, which includes the end of a sign-in.
 func (s *Service) noteUser(c *webapi.Call, u *signin.User) {
-	if !s.deps.Raft.Quorum() {
+	if s.deps.Raft.Quorum() && s.users.Note(c.Ctx, u) == nil {
 		return
 	}
-	if err := s.users.Note(c.Ctx, u); err != nil {
+	if err := s.users.Defer(u); err != nil {
 		s.deps.Log.Info("a user cannot be found by name or address until their next visit", "err", err)
 	}
 }

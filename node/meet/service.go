@@ -126,6 +126,7 @@ func (s *Service) Start() {
 	s.repeat("chat expiry", chat.SweepInterval, func(time.Time) { s.chat.Sweep() })
 	s.repeat("attachment expiry", attachments.SweepInterval, func(time.Time) { s.attachments.Sweep() })
 	s.repeat("attachment repair", attachments.RepairInterval, func(time.Time) { s.attachments.Repair(s.ctx) })
+	s.repeat("deferred users", users.RetryInterval, func(time.Time) { s.users.Retry(s.ctx, s.opts.CatchUp, s.api.Checker.SignIn.Ended) })
 	s.repeat("meeting expiry", directory.PurgeInterval, s.purge)
 	s.repeat("meeting usage", monthly.FlushInterval, func(time.Time) {
 		_ = s.usage.Flush() // maille status reports a full quota

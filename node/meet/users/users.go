@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -23,7 +24,7 @@ var kind = store.Kind{
 const (
 	// renewInterval is how often an unchanged user is written again, which postpones the expiry.
 	renewInterval = 30 * 24 * time.Hour
-	// commitTimeout is how long a page waits for that write. Its next load tries again.
+	// commitTimeout is how long a page waits for that write.
 	commitTimeout = time.Second
 )
 
@@ -34,13 +35,16 @@ type Row = store.Row[*meetpb.User]
 type Registry struct {
 	table *store.Table[*meetpb.User]
 	life  time.Duration
+
+	mu       sync.Mutex              // guards deferred
+	deferred map[string]*signin.User // by ID; see Defer
 }
 
 // Open declares the table. A user who does not sign in is kept for at least life.
 func Open(s *store.Store, life time.Duration) *Registry {
-	return &Registry{store.NewTable(s, kind, func(u *meetpb.User) []string {
+	return &Registry{table: store.NewTable(s, kind, func(u *meetpb.User) []string {
 		return []string{names.LowerASCII(u.Email)}
-	}), life + renewInterval}
+	}), life: life + renewInterval, deferred: make(map[string]*signin.User)}
 }
 
 // Note stores a user, unless a later sign-in has. It needs a quorum.
