@@ -81,7 +81,7 @@ type Config struct {
 	// Keys are AES keys of 16, 24 or 32 bytes. The first is used for encryption, and all are tried for decryption.
 	Keys [][]byte
 	// OtherKeys is called with the gossip address of a seed or dead node that shares no key with this node. It may be
-	// nil.
+	// called concurrently, and may be nil.
 	OtherKeys func(addr string)
 	// Plaintext allows running without Keys.
 	Plaintext bool

@@ -34,7 +34,6 @@ type Gossip struct {
 	membersChanged chan struct{} // signals that the member list changed
 	metricsChanged atomic.Bool   // load or round-trip times changed since the last OnChange
 	nameTaken      atomic.Pointer[NameTakenError]
-	firstJoinDone  chan struct{} // closed once the seeds have been tried
 
 	refused   atomic.Uint64
 	malformed atomic.Uint64
@@ -77,7 +76,7 @@ func Start(cfg Config) (*Gossip, error) {
 	g := &Gossip{
 		cfg: cfg, log: cfg.Log, keys: keys,
 		ctx: ctx, cancel: cancel,
-		metaChanged: make(chan struct{}, 1), membersChanged: make(chan struct{}, 1), firstJoinDone: make(chan struct{}),
+		metaChanged: make(chan struct{}, 1), membersChanged: make(chan struct{}, 1),
 		leaveRequests: make(chan leaveRequest),
 	}
 	g.rtt = newVivaldi()
@@ -95,11 +94,12 @@ func Start(cfg Config) (*Gossip, error) {
 	g.wake(g.membersChanged)
 	fault.Critical(&g.done, g.broadcastLoop)
 	fault.Critical(&g.done, g.notifyLoop)
-	fault.Critical(&g.done, g.rejoinLoop)
+	rejoin := newRejoiner(g)
+	fault.Critical(&g.done, rejoin.run)
 	t := time.NewTimer(firstJoinTimeout)
 	defer t.Stop()
 	select {
-	case <-g.firstJoinDone:
+	case <-rejoin.tried:
 	case <-t.C:
 	}
 	if taken := g.nameTaken.Load(); taken != nil {

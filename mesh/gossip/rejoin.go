@@ -9,106 +9,147 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"maille/relay/fault"
 )
 
 const (
-	// rejoinInterval is the average delay between attempts to reach seeds and dead nodes that are not members.
-	// aloneInterval is used instead while this node has no peers.
-	rejoinInterval = 10 * time.Second
-	aloneInterval  = time.Second
+	// rejoinInterval is the average delay between the attempts of all live nodes together to reach an address that is
+	// not a member. One success merges both sides of a partition, so each of n nodes makes one attempt in n.
+	rejoinInterval = time.Second
+	// joinStagger is the longest that an attempt waits for the previous one, whose success may make it unnecessary.
+	joinStagger = 100 * time.Millisecond
 	// aloneWarnInterval is the minimum interval between warnings that this node has no peers.
 	aloneWarnInterval = time.Minute
 	// seedWarnDelay is how long a node with no peers waits for a seed to respond before it logs a warning. It allows
 	// for one retransmission during the TCP handshake. Without it, a firewall that drops packets would delay the
-	// warning by streamTimeout for each seed.
+	// warning by streamTimeout.
 	seedWarnDelay = 2500 * time.Millisecond
-	// maxRejoinTargets limits the number of addresses tried per attempt, since each may take up to streamTimeout.
-	maxRejoinTargets = 3
 	// resolveTimeout is the timeout for a DNS lookup.
 	resolveTimeout = 2 * time.Second
 )
 
-// rejoinLoop joins the cluster at startup, and again after a network partition. memberlist never contacts nodes it has
-// declared dead, so the partition would otherwise never heal.
-func (g *Gossip) rejoinLoop() {
-	first := true
-	var warned time.Time
-	warn := func(why string) {
-		if time.Since(warned) > aloneWarnInterval {
-			warned = time.Now()
-			g.log.Warn("this node has no peers: " + why)
-		}
-	}
+// rejoiner joins the cluster at startup, and again after a network partition. memberlist never contacts nodes it has
+// declared dead, so the partition would otherwise never heal. Attempts run concurrently, because each one to a machine
+// that is off takes streamTimeout.
+type rejoiner struct {
+	*Gossip
+	// tried is closed once this node has found a peer, or all of its first attempts have failed.
+	tried      chan struct{}
+	closeTried func()
+	dialing    sync.Map // the addresses with an attempt in progress
+
+	mu       sync.Mutex // guards warnedAt
+	warnedAt time.Time
+}
+
+func newRejoiner(g *Gossip) *rejoiner {
+	tried := make(chan struct{})
+	return &rejoiner{Gossip: g, tried: tried, closeTried: sync.OnceFunc(func() { close(tried) })}
+}
+
+func (r *rejoiner) run() {
+	fault.Critical(&r.done, func() {
+		r.round(true)
+		r.closeTried()
+	})
 	for {
-		start := time.Now()
-		answer := make(chan string, 1)
-		fault.Critical(&g.done, func() { answer <- g.joinMissing(first) })
-		var why string
-		silence := time.NewTimer(seedWarnDelay)
 		select {
-		case why = <-answer:
-		case <-silence.C:
-			if g.table.size() == 1 && g.ctx.Err() == nil {
-				warn(fmt.Sprintf("no response from seeds %s; check that this node can reach those ports over TCP and UDP", strings.Join(g.knownAddrs(), ", ")))
-			}
-			why = <-answer
-		}
-		silence.Stop()
-		// All nodes of a new cluster may start at the same time, so do not warn if the first attempt fails quickly.
-		if g.table.size() > 1 {
-			warned = time.Time{}
-		} else if (!first || time.Since(start) > aloneInterval) && why != "" {
-			warn(why)
-		}
-		if first {
-			close(g.firstJoinDone)
-			first = false
-		}
-		wait := rejoinInterval
-		if g.table.size() == 1 {
-			wait = aloneInterval
-		}
-		// Add jitter so that the nodes of a region do not all retry at the same time.
-		wait = wait/2 + rand.N(wait)
-		t := time.NewTimer(wait)
-		select {
-		case <-g.ctx.Done():
-			t.Stop()
+		case <-r.ctx.Done():
 			return
-		case <-t.C:
+		case <-time.After(rejoinInterval/2 + rand.N(rejoinInterval)): // so that the nodes do not retry in step
+		}
+		if rand.N(r.table.size()) == 0 {
+			fault.Critical(&r.done, func() { r.round(false) })
 		}
 	}
 }
 
-// joinMissing tries to join seeds and dead nodes that are not members. It returns the reason for a failure, or "" if
-// all attempts succeeded. Start waits for the first call, which therefore tries remembered nodes only if no seed
-// responds.
-func (g *Gossip) joinMissing(first bool) (why string) {
-	seeds := g.seeds()
-	targets := g.table.missingAddrs(seeds, g.Addr())
-	rand.Shuffle(len(targets), func(i, j int) { targets[i], targets[j] = targets[j], targets[i] })
-	remembered := func(addr string) bool { return first && !slices.Contains(seeds, addr) }
-	last := slices.DeleteFunc(slices.Clone(targets), func(addr string) bool { return !remembered(addr) })
-	targets = append(slices.DeleteFunc(targets, remembered), last...)
-	if len(targets) > maxRejoinTargets {
-		targets = targets[:maxRejoinTargets]
-	}
-	for _, addr := range targets {
-		if g.ctx.Err() != nil || remembered(addr) && g.table.size() > 1 {
-			return ""
+// round tries once to join each seed and dead node that is not a member, and warns if this node stays alone. It resolves
+// the seeds' names every time, because their addresses may change.
+func (r *rejoiner) round(first bool) {
+	start := time.Now()
+	var critical *fault.Unit // recovers nothing, like the rest of gossip
+	defer critical.AfterFunc(seedWarnDelay, func() {
+		r.warnIfAlone(fmt.Sprintf("no response from seeds %s; check that this node can reach those ports over TCP and UDP", strings.Join(r.knownAddrs(), ", ")))
+	}).Stop()
+
+	var attempts sync.WaitGroup
+	var why atomic.Pointer[string] // the last failure
+	addrs := r.table.deadAddrs()
+	for _, seed := range r.cfg.Seeds {
+		if _, err := netip.ParseAddrPort(seed); err == nil {
+			addrs = append(addrs, r.resolveSeed(seed)...)
+		} else {
+			fault.Critical(&attempts, func() { r.joinAll(r.resolveSeed(seed), &why) })
 		}
-		if _, err := g.list.Join([]string{addr}); err != nil {
-			g.log.Debug("gossip: join failed", "addr", addr, "err", err)
-			why = g.explain(addr, err)
-			if g.cfg.OtherKeys != nil && isKeyMismatch(err) {
-				g.cfg.OtherKeys(addr)
+	}
+	r.joinAll(addrs, &why)
+	attempts.Wait()
+	// All nodes of a new cluster may start at the same time, so do not warn if the first round fails quickly.
+	if reason := why.Load(); reason != nil && (!first || time.Since(start) > rejoinInterval) {
+		r.warnIfAlone(*reason)
+	}
+}
+
+// joinAll starts an attempt for each missing address within rejoinInterval, and waits for them.
+func (r *rejoiner) joinAll(addrs []string, why *atomic.Pointer[string]) {
+	slices.Sort(addrs)
+	addrs = slices.DeleteFunc(slices.Compact(addrs), func(addr string) bool { return !r.missing(addr) })
+	rand.Shuffle(len(addrs), func(i, j int) { addrs[i], addrs[j] = addrs[j], addrs[i] })
+	var attempts sync.WaitGroup
+	defer attempts.Wait()
+	for _, addr := range addrs {
+		if r.ctx.Err() != nil || !r.missing(addr) {
+			continue
+		}
+		if _, busy := r.dialing.LoadOrStore(addr, true); busy {
+			continue
+		}
+		done := make(chan struct{})
+		fault.Critical(&attempts, func() {
+			defer close(done)
+			defer r.dialing.Delete(addr)
+			if err := r.join(addr); err != nil {
+				why.Store(new(r.explain(addr, err)))
 			}
+		})
+		select {
+		case <-done:
+		case <-time.After(min(joinStagger, rejoinInterval/time.Duration(len(addrs)))):
 		}
 	}
-	return why
+}
+
+func (r *rejoiner) missing(addr string) bool { return addr != r.Addr() && !r.table.isAliveAt(addr) }
+
+func (r *rejoiner) join(addr string) error {
+	if _, err := r.list.Join([]string{addr}); err != nil {
+		r.log.Debug("gossip: join failed", "addr", addr, "err", err)
+		if r.cfg.OtherKeys != nil && isKeyMismatch(err) {
+			r.cfg.OtherKeys(addr)
+		}
+		return err
+	}
+	if r.table.size() > 1 {
+		r.closeTried()
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.warnedAt = time.Time{}
+	}
+	return nil
+}
+
+func (r *rejoiner) warnIfAlone(why string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.table.size() == 1 && r.ctx.Err() == nil && time.Since(r.warnedAt) > aloneWarnInterval {
+		r.warnedAt = time.Now()
+		r.log.Warn("this node has no peers: " + why)
+	}
 }
 
 // knownAddrs returns the configured seeds or, if there are none, the remembered addresses.
@@ -137,18 +178,14 @@ func (g *Gossip) explain(addr string, err error) string {
 	return fmt.Sprintf("seed %s is not responding; check that this node can reach that port over TCP and UDP", addr)
 }
 
-// seeds returns the addresses of the seeds. It resolves their names on every call, because the addresses may change.
-func (g *Gossip) seeds() []string {
-	var out []string
-	for _, s := range g.cfg.Seeds {
-		addrs, err := resolve(g.ctx, g.cfg.Resolve, s)
-		if err != nil {
-			g.log.Debug("gossip: seed not found", "seed", s, "err", err)
-			continue
-		}
-		for _, a := range addrs {
-			out = append(out, a.String())
-		}
+// resolveSeed returns the addresses of a seed, or none if the lookup fails.
+func (g *Gossip) resolveSeed(seed string) (out []string) {
+	addrs, err := resolve(g.ctx, g.cfg.Resolve, seed)
+	if err != nil {
+		g.log.Debug("gossip: seed not found", "seed", seed, "err", err)
+	}
+	for _, a := range addrs {
+		out = append(out, a.String())
 	}
 	return out
 }

@@ -200,23 +200,26 @@ func (t *table) addrs() map[string]string {
 	return out
 }
 
-// missingAddrs returns the addresses of seeds and dead nodes that do not belong to a live member.
-func (t *table) missingAddrs(seeds []string, self string) []string {
+// deadAddrs returns the addresses of the nodes that died without leaving.
+func (t *table) deadAddrs() (out []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	here := map[string]bool{self: true}
+	for _, d := range t.dead {
+		out = append(out, d.addr)
+	}
+	return out
+}
+
+// isAliveAt reports whether an address belongs to another live node.
+func (t *table) isAliveAt(addr string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	for _, m := range t.members {
-		if m.alive {
-			here[m.addr] = true
+		if m.alive && m.addr == addr {
+			return true
 		}
 	}
-	out := slices.Clone(seeds)
-	for _, l := range t.dead {
-		out = append(out, l.addr)
-	}
-	slices.Sort(out)
-	out = slices.Compact(out)
-	return slices.DeleteFunc(out, func(a string) bool { return here[a] })
+	return false
 }
 
 // expire removes nodes that left or died too long ago.
