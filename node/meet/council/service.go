@@ -102,7 +102,6 @@ func (s *Service) Of(meeting string) *meetpb.Council {
 // change applies an edit to the latest version of a council, and commits the result unless the edit fails.
 func (s *Service) change(ctx context.Context, meeting string, edit func(*meetpb.Council) error) error {
 	st := s.opts.Store
-	st.AwaitSwitch(ctx)
 	_, err := store.Transact(ctx, st, func(tx *store.Tx) (none struct{}, _ error) {
 		if err := tx.Lock(ctx, councilSpace, meeting); err != nil {
 			return none, err

@@ -228,7 +228,6 @@ func (d *Directory) update(ctx context.Context, seen *meetpb.Meeting, change fun
 }
 
 func (d *Directory) write(ctx context.Context, name string, change func(*meetpb.Shard) error) error {
-	d.store.AwaitSwitch(ctx)
 	_, err := store.Transact(ctx, d.store, func(tx *store.Tx) (none struct{}, _ error) {
 		if err := tx.Lock(ctx, "meetings", name); err != nil {
 			return none, err

@@ -205,7 +205,6 @@ func (s *Service) ballotsOf(row pollRow) (_ *ballotTable, prefix string) {
 
 // change runs fn as the only transaction on a meeting's polls.
 func (s *Service) change(ctx context.Context, meeting string, fn func(*store.Tx) error) error {
-	s.opts.Store.AwaitSwitch(ctx)
 	_, err := store.Transact(ctx, s.opts.Store, func(tx *store.Tx) (none struct{}, _ error) {
 		if err := tx.Lock(ctx, pollSpace, meeting); err != nil {
 			return none, err

@@ -26,7 +26,6 @@ func (r *Registry) createRule(ctx context.Context, c *livekit.CreateSIPDispatchR
 			InboundNumbers: c.GetInboundNumbers(), Attributes: c.GetAttributes(), RoomPreset: c.GetRoomPreset(), RoomConfig: c.GetRoomConfig(),
 		}
 	}
-	r.store.AwaitSwitch(ctx)
 	rule.SipDispatchRuleId = "SDR_" + rand.Text()[:12]
 	rule.CreatedAt = timestamppb.New(time.Now())
 	return store.Transact(ctx, r.store, func(tx *store.Tx) (*livekit.SIPDispatchRuleInfo, error) { return r.putRule(ctx, tx, nil, rule) })

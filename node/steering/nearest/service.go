@@ -171,7 +171,7 @@ func (s *Service) write(network netip.Prefix, region string, e *meshpb.RegionEvi
 	id, now := entryID(network, region), time.Now()
 	_, exists := s.table.Get(id)
 	switch {
-	case s.deps.Store.Format() < 2 || !s.deps.Raft.Quorum(): // a backlog would delay rooms once the quorum returns
+	case !s.deps.Raft.Quorum(): // a backlog would delay rooms once the quorum returns
 		s.metrics.count(droppedNoQuorum)
 	case !s.networkWrites.Take(network.String(), now) || !s.nodeWrites.Take(now):
 		s.metrics.count(droppedRate)
