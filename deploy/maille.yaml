@@ -168,8 +168,7 @@ drain_s: 25
 # in memory. Use the same value on all nodes.
 store_quota_scale: 1
 
-# After an upgrade to a release with a new store format, the cluster switches to that format
-# once every node has run for this many seconds. From then on it cannot be downgraded.
+# Has no effect. A cluster moves to the current store format as soon as it has a leader.
 rollback_window_s: 3600
 
 # Network capacity of this node in Mbit/s, in each direction. Above 85% of its bandwidth or

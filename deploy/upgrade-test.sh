@@ -2,8 +2,7 @@
 # Tests the rolling upgrade of three nodes from a released version to this tree:
 #   sh deploy/upgrade-test.sh [COMMIT]
 # 1. bench/upgrade checks that an upgrade and a rollback lose no data, call, recording or webhook, and that each
-#    release finishes the other's recordings. From a release with store format 1, such as 37e0fa4, it also checks the
-#    switch of the format. It needs Linux and ffmpeg.
+#    release finishes the other's recordings. It needs Linux and ffmpeg.
 # 2. The scenario "upgrade" measures the media gaps of 30 participants during an upgrade and a rollback. It needs root
 #    or user namespaces, and writes a report to bench/out/upgrade.
 # 3. bench/e2e/upgrade checks that the pages load whichever node answers each request. It needs root, Chromium and

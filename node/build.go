@@ -72,7 +72,9 @@ func (b *builder) build() (*Node, error) {
 	b.history = add(b, sessions.New)
 	add(b, quality.New)
 	webhooks := add(b, webhook.New)
-	add(b, func(feature.Deps) (*legacy.Webhooks, error) { return legacy.NewWebhooks(b.legacy, webhooks), nil })
+	add(b, func(d feature.Deps) (*legacy.Importer, error) {
+		return legacy.NewImporter(legacy.Config{File: b.legacy, Cluster: d.Cluster, Raft: d.Raft, Store: d.Store, Outbox: webhooks, Log: d.Log}), nil
+	})
 	b.keep(onClose(func() { b.leaving.Store(true) })) // runs after egress has closed, so that its shutdown warnings are not demoted
 	b.blobs = blob.New(b.deps, b.spareBandwidth)
 	b.keep(b.blobs)
@@ -128,7 +130,7 @@ type builder struct {
 	// These fields are set by buildCore.
 	tracer      *export.Tracer
 	mesh        *cluster.Mesh
-	legacy      *legacy.Bridge
+	legacy      *legacy.File
 	keyring     *keys.Keyring
 	revocations *keys.Revocations
 	engine      *rtc.Engine
@@ -222,21 +224,15 @@ func (b *builder) buildCore() (err error) {
 		return err
 	}
 	b.keep(entries)
-	b.legacy, err = legacy.Open(legacy.Config{
-		Cluster: b.mesh.Cluster(), Raft: b.mesh, Store: entries, Dir: cfg.DataDir, Faults: b.faults, Log: b.log,
-		Member: b.mesh.Raft().Initialised(), RollbackWindow: time.Duration(cfg.RollbackWindowS) * time.Second,
-	})
-	if err != nil {
+	if b.legacy, err = legacy.Load(cfg.DataDir, entries); err != nil {
 		return err
 	}
-	b.mesh.ReadyFormat = b.legacy.ReadyFormat
 	b.keyring = keys.NewKeyring(keys.Config{Config: cfg, Mesh: b.mesh, Store: entries, Identity: o.Identity, Net: o.Net, Faults: b.faults, Log: b.log})
 	b.revocations = keys.NewRevocations(keys.RevocationsConfig{
 		Store: entries, Scopes: &cfg, Node: cfg.Name, Now: b.mesh.Cluster().AgreedNow, ShortLived: meet.IssuesTokens,
 		Refused: refused, Log: b.log,
 	})
-	b.legacy.ShareRevocations(b.revocations)
-	b.keep(b.legacy, b.keyring)
+	b.keep(b.keyring)
 
 	reports, err := lifecycle.Open(lifecycle.Config{
 		Config: cfg, Cluster: b.mesh.Cluster(), Raft: b.mesh, Stored: b.mesh.Raft().Stored(), Leader: b.mesh.Raft().Leader,

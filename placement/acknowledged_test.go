@@ -52,7 +52,6 @@ func TestLeaderEnforcesTombstones(t *testing.T) {
 		defer m.close()
 		leader := m.leader(3, 3)
 		entry := m.followers(leader, true)[0]
-		m.submit(leader, &meshpb.Command{Body: &meshpb.Command_SetFormat{SetFormat: &meshpb.SetFormat{Format: state.Format}}})
 		a, b := m.join(entry, "a", "p"), m.join(entry, "b", "p")
 		m.submit(entry, &meshpb.Command{Body: &meshpb.Command_WriteEntries{WriteEntries: &meshpb.WriteEntries{Entries: []*meshpb.Entry{
 			{Key: state.DeletedRoomPrefix + a.Sid, ExpiresMs: math.MaxInt64}, {Key: state.DeletedRoomPrefix + b.Sid, ExpiresMs: math.MaxInt64},

@@ -143,7 +143,7 @@ func (s *Service) checkAllNodes(ctx context.Context, v view.Snapshot, starter st
 			}
 			promised = res.GetPromised()
 		}
-		if promised != starter && promised != "" { // nodes running releases before v0.2.0 do not return a promise
+		if promised != starter {
 			return fmt.Errorf("%s is bootstrapping a cluster with %s", n.Name, promised)
 		}
 	}

@@ -1,36 +1,73 @@
 package placement
 
 import (
-	"fmt"
+	"context"
+	"errors"
+	"slices"
 
-	"maille/placement/consensus"
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"
 )
 
-// formatCommand returns the command that upgrades the cluster to the newest store format. It returns nil unless every
-// Raft server has recently reported that it is ready. A server that is down blocks the upgrade, because it may come
-// back running an older release, which would ignore the new commands.
-func formatCommand(st *state.State, servers []consensus.Server, o observed) *meshpb.Command {
-	if st.Format() >= state.Format || len(servers) == 0 {
-		return nil
-	}
+// An empty Raft state has store format 1, because the logs of all releases start from it. The first command of a new
+// cluster therefore sets the format. The same command migrates a cluster that has really used format 1.
+
+// formatCommand returns the command that sets the current store format. Every server is an importer, even if it is
+// down, because its shared.db may have entries that no other has.
+func formatCommand(servers []*meshpb.Server) *meshpb.Command {
 	set := &meshpb.SetFormat{Format: state.Format}
 	for _, server := range servers {
-		r := o.nodeReports[server.Name]
-		if r.readyFormat < state.Format || r.incarnation != server.Incarnation || o.now.Sub(r.at) > reportTTL {
-			return nil
-		}
-		set.Importers = append(set.Importers, server.Name)
+		set.Importers = append(set.Importers, server.GetNode())
 	}
 	return &meshpb.Command{Body: &meshpb.Command_SetFormat{SetFormat: set}}
 }
 
-// checkFormat returns an error if a node's release is too old to apply the cluster's log. supported is the newest store
-// format that the node supports; releases that support only format 1 report 0.
-func checkFormat(st *state.State, supported uint32) error {
-	if max(supported, 1) < st.Format() {
-		return fmt.Errorf("its release is too old for store format %d; upgrade it", st.Format())
+// importerCommands returns the commands that end the imports of former servers that never got a node record, and for which
+// no ForgetNode follows. No tombstone expires while an import is open.
+func importerCommands(st *state.State, servers []string) (out []*meshpb.Command) {
+	for _, node := range st.Importers() {
+		if st.Node(node) == nil && !slices.Contains(servers, node) {
+			done := &meshpb.WriteEntries{Importer: node, ImportDone: true}
+			out = append(out, &meshpb.Command{Body: &meshpb.Command_WriteEntries{WriteEntries: done}})
+		}
 	}
-	return nil
+	return out
+}
+
+func (s *Service) hasFormat() bool { return s.log.State().Format() >= state.Format }
+
+// setFormat must precede every command that the leader proposes.
+func (s *Service) setFormat(ctx context.Context) error {
+	if s.hasFormat() {
+		return nil
+	}
+	if err := s.log.Settle(ctx); err != nil || s.hasFormat() {
+		return err
+	}
+	_, err := s.log.Apply(ctx, formatCommand(s.servers()))
+	return err
+}
+
+// requestFormat makes another leader set the format. v1.4.0 would wait for every member and for a rollback window, and
+// meanwhile exchange entries in a way that this node does not follow. Its nodes import theirs once they see the command.
+func (s *Service) requestFormat(ctx context.Context, leader string) error {
+	if s.hasFormat() {
+		return nil
+	}
+	res, err := s.status(ctx, leader, "")
+	if err != nil {
+		return err
+	}
+	if s.CatchUp(ctx, res.GetApplied()); s.hasFormat() {
+		return nil
+	}
+	_, err = s.submitTo(ctx, route{node: leader}, formatCommand(res.GetServers()))
+	return err
+}
+
+// awaitsFormat reports whether a leader of v1.4.0 has refused entries that it will accept after requestFormat, or once
+// it has replayed its log.
+func awaitsFormat(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && e.Kind == meshpb.Error_INVALID && e.Message == "the cluster still uses store format 1"
 }

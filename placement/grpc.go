@@ -132,7 +132,7 @@ func (v *server) Status(ctx context.Context, r *meshpb.StatusRequest) (*meshpb.S
 		return nil, Status(&Error{Kind: meshpb.Error_INVALID, Message: "a node may only request a bootstrap promise for itself"})
 	}
 	l := v.s.log
-	res := &meshpb.StatusResponse{
+	return &meshpb.StatusResponse{
 		Node:        v.s.cfg.Self,
 		Incarnation: l.Incarnation(),
 		Initialised: l.Initialised(),
@@ -141,9 +141,13 @@ func (v *server) Status(ctx context.Context, r *meshpb.StatusRequest) (*meshpb.S
 		Format:      state.Format,
 		Stopping:    v.s.stopping.Load(),
 		Promised:    v.s.promise.request(r.GetStarter(), v.s.now()),
+		Servers:     v.s.servers(),
+	}, nil
+}
+
+func (s *Service) servers() (out []*meshpb.Server) {
+	for _, m := range s.log.Servers() {
+		out = append(out, &meshpb.Server{Node: m.Name, Incarnation: m.Incarnation, Voter: m.Voter})
 	}
-	for _, m := range l.Servers() {
-		res.Servers = append(res.Servers, &meshpb.Server{Node: m.Name, Incarnation: m.Incarnation, Voter: m.Voter})
-	}
-	return res, nil
+	return out
 }

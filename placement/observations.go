@@ -32,7 +32,6 @@ type nodeReport struct {
 	at          time.Time
 	incarnation string
 	applied     uint64
-	readyFormat uint32
 	rooms       map[string]*meshpb.RoomReport
 }
 
@@ -71,7 +70,7 @@ func (o *observations) addReport(r *meshpb.ReportRequest, now time.Time) {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.nodeReports[r.GetNode()] = nodeReport{at: now, incarnation: r.GetIncarnation(), applied: r.GetApplied(), readyFormat: r.GetReadyFormat(), rooms: rooms}
+	o.nodeReports[r.GetNode()] = nodeReport{at: now, incarnation: r.GetIncarnation(), applied: r.GetApplied(), rooms: rooms}
 }
 
 func (o *observations) addJoin(room string, now time.Time) {

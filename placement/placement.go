@@ -44,8 +44,7 @@ type Request struct {
 	FormerSid string
 	// DeletedSid is a deleted room that this node's Raft state may still contain. Its record is ignored.
 	DeletedSid string
-	// Existing makes the request fail with ErrNotFound instead of creating the room. A leader of a release before
-	// v0.3.0 ignores it.
+	// Existing makes the request fail with ErrNotFound instead of creating the room.
 	Existing bool
 	// Provisional allows the room to be opened on Entry without a quorum. The caller is responsible for opening it
 	// there.
@@ -134,9 +133,6 @@ type Config struct {
 	// Peer returns the authenticated name of a gRPC caller. The leader uses it to check that a node reports only for
 	// itself. If Peer is nil, the check is skipped.
 	Peer func(ctx context.Context) string
-	// ReadyFormat returns the newest store format that this node is ready to upgrade to. If it is nil, the cluster
-	// keeps its current format.
-	ReadyFormat func() uint32
 	// BootstrapExpect is the number of nodes required to bootstrap a new cluster. If it is 0, this node never
 	// bootstraps one.
 	BootstrapExpect int

@@ -10,10 +10,13 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// propose commits a command on the leader, after the checks that state.Apply cannot make because releases before v0.3.0
-// would decide differently. Large settings are committed one at a time. Concurrent requests therefore cannot exceed the
-// budget together, or delay ordinary commands by more than one large entry.
+// propose commits a command on the leader, after the checks that state.Apply cannot make because stored logs must
+// replay unchanged. Large settings are committed one at a time. Concurrent requests therefore cannot exceed the budget
+// together, or delay ordinary commands by more than one large entry.
 func (s *Service) propose(ctx context.Context, cmd *meshpb.Command) (*meshpb.Result, error) {
+	if err := s.setFormat(ctx); err != nil {
+		return nil, err
+	}
 	var (
 		name     string
 		settings *meshpb.RoomSettings

@@ -24,6 +24,9 @@ func (s *Service) reportLoop(ctx context.Context) {
 			provisional = s.cfg.Provisional()
 		}
 		if leader := s.log.Leader(); leader != "" && s.log.Initialised() {
+			if leader != s.cfg.Self { // after a failure, the next round retries
+				_ = s.withCommitTimeout(ctx, func(ctx context.Context) error { return s.requestFormat(ctx, leader) })
+			}
 			s.recordProvisional(ctx, provisional)
 			s.report(ctx, leader, empty)
 			s.flushPending(ctx)
@@ -72,15 +75,11 @@ func (s *Service) report(ctx context.Context, leader string, empty map[uint64]ti
 		}
 	}
 	expiring := expiringRooms(st, rooms)
-	addVisits(st, rooms)
 	s.mu.Lock()
 	s.expiring = expiring
 	s.mu.Unlock()
 	req := &meshpb.ReportRequest{
 		Node: s.cfg.Self, Incarnation: s.log.Incarnation(), Applied: s.log.Applied(), Rooms: rooms,
-	}
-	if s.cfg.ReadyFormat != nil {
-		req.ReadyFormat = s.cfg.ReadyFormat()
 	}
 	if leader == s.cfg.Self {
 		s.observations.addReport(req, now)

@@ -48,6 +48,7 @@ func (s *Service) leadLoop(ctx context.Context) {
 				since = s.now()
 				_ = s.withCommitTimeout(ctx, s.log.Settle) // otherwise the first join does it
 			}
+			_ = s.withCommitTimeout(ctx, s.setFormat) // otherwise the next command does it
 			since, changed = s.maintain(ctx, since)
 		}
 		wasLeader = isLeader
@@ -74,6 +75,7 @@ func (s *Service) maintain(ctx context.Context, betterSince time.Time) (since ti
 	for _, m := range servers {
 		known = append(known, m.Name)
 	}
+	s.commit(ctx, importerCommands(st, known)...)
 	s.observations.update(v, st, slices.AppendSeq(known, st.NodesWithRooms()), now)
 	o := s.observations.snapshot(now)
 
@@ -93,10 +95,6 @@ func (s *Service) maintain(ctx context.Context, betterSince time.Time) (since ti
 	s.commit(ctx, commands...)
 	if step, ok := s.nextChange(ctx, m); ok {
 		return now, s.change(ctx, step) == nil
-	}
-	if cmd := formatCommand(st, servers, o); cmd != nil {
-		s.logger.Info("all nodes are ready; switching the store format", "format", state.Format)
-		s.commit(ctx, cmd)
 	}
 	better, ok := m.betterLeader()
 	if !ok {

@@ -66,7 +66,8 @@ func TestRoomsThatEndTogetherCloseTogether(t *testing.T) {
 		}
 		took, commands := time.Since(start), int(leader.raft.Applied()-before)
 		t.Logf("%d rooms closed in %v, with %d commands", len(rooms), took, commands)
-		if took > burstTimeout() || commands != len(rooms) {
+		const visitCommands = 2 // one writes the marks of all visited rooms, and one deletes them
+		if took > burstTimeout() || commands < len(rooms) || commands > len(rooms)+visitCommands {
 			t.Errorf("want at most %v and one command for each room", burstTimeout())
 		}
 	})

@@ -35,7 +35,8 @@ type fakeLog struct {
 }
 
 func newFakeLog(self, leader string) *fakeLog {
-	return &fakeLog{st: state.New(), self: self, leader: leader, changes: make(chan struct{})}
+	st, _ := state.Apply(state.New(), formatCommand(nil))
+	return &fakeLog{st: st, self: self, leader: leader, changes: make(chan struct{})}
 }
 
 func (l *fakeLog) Incarnation() string         { return "i-" + l.self }

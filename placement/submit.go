@@ -67,6 +67,9 @@ func (s *Service) submitTo(ctx context.Context, to route, cmd *meshpb.Command) (
 		return s.apply(ctx, cmd)
 	}
 	r, err := s.cfg.Forward.Submit(ctx, to.node, &meshpb.SubmitRequest{Command: cmd, Relay: to.relay})
+	if awaitsFormat(err) {
+		return nil, &Error{Kind: meshpb.Error_NOT_LEADER, Message: "the leader has not set the store format yet"}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -222,9 +225,6 @@ func (s *Service) leaderContext(ctx context.Context, leader string, timeout time
 func (s *Service) apply(ctx context.Context, cmd *meshpb.Command) (*meshpb.Result, error) {
 	if cmd.GetBody() == nil {
 		return nil, &Error{Kind: meshpb.Error_INVALID, Message: "empty command"}
-	}
-	if cmd.GetWriteEntries() != nil && s.log.State().Format() < 2 {
-		return nil, &Error{Kind: meshpb.Error_INVALID, Message: "the cluster still uses store format 1"}
 	}
 	res, err := s.propose(ctx, &meshpb.Command{NowMs: s.now().UnixMilli(), Id: cmd.GetId(), Body: cmd.GetBody()})
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"maille/mesh/view"
 	"maille/placement/consensus"
+	"maille/placement/state"
 	meshpb "maille/proto/mesh"
 	"maille/relay/backoff"
 	"maille/relay/fault"
@@ -57,8 +58,8 @@ func (s *Service) verify(ctx context.Context, c consensus.Server) bool {
 	if err == nil && res.GetIncarnation() != c.Incarnation {
 		err = errors.New("its incarnation differs from the one in gossip")
 	}
-	if err == nil {
-		err = checkFormat(s.log.State(), res.GetFormat())
+	if err == nil && res.GetFormat() < state.Format {
+		err = errors.New("its release is too old for the cluster's store format; upgrade it")
 	}
 	if err != nil {
 		s.logger.Warn("not adding a node known from gossip: it could not be verified", "peer", c.Name, "err", err)

@@ -9,7 +9,7 @@ import (
 
 const (
 	// VisitLife is the lifetime of the mark of a visited room. The leader deletes the mark when the room closes, and
-	// writes it again if the room outlasts it. Only a leader of v1.3.0 leaves it to expire.
+	// writes it again if the room outlasts it.
 	VisitLife = 24 * time.Hour
 	// visitTombstoneLife lets every node see a deletion before it expires; see state.State.ChangedSince.
 	visitTombstoneLife = time.Minute
@@ -22,11 +22,8 @@ const (
 
 // visitCommand returns the command that brings the marks of visited rooms up to date, or nil. It deletes the marks of
 // closed rooms, and adds those that no node has written: for a room that was provisional when its first participant
-// joined, or that a node of v1.3.0 serves. It has no side effects.
+// joined. It has no side effects.
 func visitCommand(st *state.State, o observed, self string) *meshpb.Command {
-	if st.Format() < 2 {
-		return nil
-	}
 	write := &meshpb.WriteEntries{Overwrite: true}
 	add := func(key string, life time.Duration, deleted bool) {
 		if len(write.Entries) < maxVisitChanges {
@@ -63,13 +60,4 @@ func (o observed) reportedVisit(room *meshpb.Room) bool {
 		}
 	}
 	return false
-}
-
-// addVisits sets Visited in the reports of marked rooms, for a leader of v1.3.0, which does not read the marks.
-func addVisits(st *state.State, reports []*meshpb.RoomReport) {
-	for _, r := range reports {
-		if !r.Visited && r.EmptyForMs >= resumeGrace.Milliseconds() {
-			r.Visited = st.RoomVisited(r.Epoch)
-		}
-	}
 }

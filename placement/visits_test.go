@@ -8,13 +8,10 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// markedRoom returns twoNodeRoom after the leader has seen one report of a visit, which is all that v1.3.0 sends.
+// markedRoom returns twoNodeRoom after the leader has seen one report of a visit.
 func markedRoom(t *testing.T) *state.State {
 	t.Helper()
 	o := observedFrom(t0, roomReport{node: "p1", epoch: 1, participants: 1, visited: true})
-	if cmd := visitCommand(twoNodeRoom(), o, "p1"); cmd != nil {
-		t.Errorf("store format 1 gets %v", cmd)
-	}
 	st, _ := state.Apply(twoNodeRoom(), &meshpb.Command{Body: &meshpb.Command_SetFormat{
 		SetFormat: &meshpb.SetFormat{Format: state.Format},
 	}})
@@ -81,17 +78,5 @@ func TestTimeoutsAfterARestart(t *testing.T) {
 		if got := canClose(room, tc.marked, o); got != tc.closes {
 			t.Errorf("%s: closes is %v", name, got)
 		}
-	}
-}
-
-// A leader of v1.3.0 learns of a visit only from reports.
-func TestReportsRepeatTheMark(t *testing.T) {
-	graceMs := resumeGrace.Milliseconds()
-	reports := []*meshpb.RoomReport{
-		{Epoch: 1, EmptyForMs: graceMs}, {Epoch: 1, EmptyForMs: graceMs - 1}, {Epoch: 2, EmptyForMs: graceMs},
-	}
-	addVisits(markedRoom(t), reports)
-	if !reports[0].Visited || reports[1].Visited || reports[2].Visited {
-		t.Errorf("got %v, want only the first to be visited", reports)
 	}
 }

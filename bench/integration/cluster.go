@@ -22,7 +22,6 @@ import (
 	"maille/node"
 	"maille/node/auth"
 	"maille/node/config"
-	"maille/placement/state"
 	adminpb "maille/proto/admin"
 )
 
@@ -90,13 +89,13 @@ func start(t testing.TB, seed uint64, delay time.Duration, change func(*node.Opt
 // StartOn is like Start but uses the given network, which it closes, and applies change to each node's options.
 func StartOn(t testing.TB, network *sim.Network, delay time.Duration, change func(*node.Options), names ...string) *Cluster {
 	t.Helper()
-	c := formCluster(t, network, delay, change, names...)
-	c.awaitStoreFormat()
+	c := launchCluster(t, network, delay, change, names...)
+	c.ready(len(names))
 	return c
 }
 
-// formCluster is like StartOn, but returns while the cluster still uses store format 1.
-func formCluster(
+// launchCluster is like StartOn, but does not wait for a leader or for links.
+func launchCluster(
 	t testing.TB, network *sim.Network, delay time.Duration, change func(*node.Options), names ...string,
 ) *Cluster {
 	t.Helper()
@@ -127,7 +126,6 @@ func formCluster(
 	for _, m := range c.Nodes {
 		c.open(m, ca, seeds, len(names))
 	}
-	c.ready(len(names))
 	return c
 }
 
@@ -178,22 +176,6 @@ func (c *Cluster) ready(n int) {
 			if line, err := wait(ctx, n); err != nil {
 				c.t.Fatalf("node %s not ready: %s: %v", m.Name, line, err)
 			}
-		}
-	}
-}
-
-// awaitStoreFormat waits until a new cluster has left store format 1, which takes one report from every node. An
-// earlier fault would keep it in that format, where a transaction does not exclude those of other nodes.
-func (c *Cluster) awaitStoreFormat() {
-	c.t.Helper()
-	const pollInterval = 250 * time.Millisecond // gathering a node's metrics is too slow for waitFor's interval
-	deadline := time.Now().Add(time.Minute)
-	for name := range c.Nodes {
-		for c.Metrics(name)["maille_store_format"] != state.Format {
-			if time.Now().After(deadline) {
-				c.t.Fatalf("node %s has not switched to store format %d", name, state.Format)
-			}
-			time.Sleep(pollInterval)
 		}
 	}
 }

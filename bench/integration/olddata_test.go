@@ -45,9 +45,8 @@ var oldDataDirs = []oldData{
 }
 
 // A node starts on the data directory of a release that was killed during a meeting. It serves the same data before and
-// after the switch to store format 2, finishes the interrupted recording, and delivers the queued webhooks.
+// after the import, finishes the interrupted recording, and delivers the queued webhooks.
 func TestDataOfOlderReleases(t *testing.T) {
-	const rollbackWindow = 20 * time.Second
 	for _, old := range oldDataDirs {
 		t.Run(old.release, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -55,10 +54,9 @@ func TestDataOfOlderReleases(t *testing.T) {
 				archive, err := zip.OpenReader(filepath.Join("../../node/store/legacy/testdata", old.release+".zip"))
 				check(t, err)
 				defer archive.Close()
-				c := formCluster(t, sim.New(230), 0, func(o *node.Options) {
+				c := launchCluster(t, sim.New(230), 0, func(o *node.Options) {
 					cfg := &o.Config
 					check(t, os.CopyFS(cfg.DataDir, archive))
-					cfg.RollbackWindowS = uint32(rollbackWindow.Seconds())
 					cfg.Webhook = config.Webhook{URLs: []string{"http://meet.example.org:8000/webhooks"}, APIKey: apiKey}
 				}, "paris")
 				var up atomic.Bool
@@ -74,12 +72,14 @@ func TestDataOfOlderReleases(t *testing.T) {
 				server.Start()
 				defer server.Close()
 
-				for _, format := range []float64{1, 2} {
+				old.checkKeysAndTrunks(t, c) // before there is a leader
+				c.ready(1)
+				for range 2 {
 					old.check(t, c)
-					if got := c.Metrics("paris")["maille_store_format"]; got != format {
-						t.Errorf("the store has format %v, want %v", got, format)
-					}
-					time.Sleep(rollbackWindow + 10*time.Second)
+					time.Sleep(30 * time.Second)
+				}
+				if got := c.Metrics("paris")["maille_store_format"]; got != 2 {
+					t.Errorf("the store has format %v", got)
 				}
 
 				// The recording is still waiting for ann to return.
@@ -124,10 +124,18 @@ func (old oldData) check(t *testing.T, c *Cluster) {
 	if info := api.recording(old.running); info.GetParticipant().GetIdentity() != "ann" || info.Error != "" {
 		t.Errorf("the interrupted recording: %v", info)
 	}
+	if old.checkKeysAndTrunks(t, c); !old.hasKeysAndTrunks {
+		return
+	}
+	check(t, c.joinWithKey("paris", "dan", "APIP7ZRMY7INR6U", "MQFMA3ZP6LIT26T455FGVPHZBXKUMM3MZP5XVULSHI4FKINQ62ZG"))
+}
+
+func (old oldData) checkKeysAndTrunks(t *testing.T, c *Cluster) {
+	t.Helper()
 	if !old.hasKeysAndTrunks {
 		return
 	}
-
+	api := c.backend("paris", &auth.Grants{SIPAdmin: true})
 	inbound, outbound := new(livekit.ListSIPInboundTrunkResponse), new(livekit.ListSIPOutboundTrunkResponse)
 	api.do("SIP/ListSIPInboundTrunk", new(livekit.ListSIPInboundTrunkRequest), inbound)
 	if in := inbound.Items; len(in) != 1 || in[0].SipTrunkId != "ST_5U7L7VJ3QUY2" || !slices.Equal(in[0].AllowedAddresses, []string{"192.0.2.0/28"}) {
@@ -145,7 +153,6 @@ func (old oldData) check(t *testing.T, c *Cluster) {
 	if slices.Sort(keys); !slices.Equal(keys, want) {
 		t.Errorf("keys: %q, want %q", keys, want)
 	}
-	check(t, c.joinWithKey("paris", "dan", "APIP7ZRMY7INR6U", "MQFMA3ZP6LIT26T455FGVPHZBXKUMM3MZP5XVULSHI4FKINQ62ZG"))
 	if err := c.joinWithKey("paris", "eve", "API7IQCRDNYVF5B", "PJ5AMAUHJ54IYOOBWXGXFCY7HIV4MZH6GVO2T473PPFTSBHLHTEB"); err == nil {
 		t.Error("the revoked key admits a participant")
 	}

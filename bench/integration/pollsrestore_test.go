@@ -9,7 +9,6 @@ import (
 
 	"maille/node/config"
 	"maille/node/meet"
-	"maille/node/store/legacy"
 	"maille/placement/consensus"
 )
 
@@ -29,7 +28,7 @@ func TestRestoreCancelsTheVoteThatWasOpen(t *testing.T) {
 		saved, err := consensus.Inspect(dir)
 		check(t, err)
 		check(t, os.RemoveAll(filepath.Join(dir, "ballot-keys")))
-		check(t, legacy.Restore("paris", dir, meet.CancelVotes(saved.State, time.Now()), time.Now()))
+		check(t, consensus.Restore("paris", dir, meet.CancelVotes(saved.State, time.Now()), time.Now()))
 		c.Restart(n)
 		c.ready(1)
 		time.Sleep(15 * time.Second)

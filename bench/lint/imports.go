@@ -121,7 +121,6 @@ var rules = []rule{
 	},
 	{
 		from:   []string{"maille/node/cluster/...", "maille/node/store/...", "maille/node/api"},
-		except: []string{"maille/node/store/legacy"}, // it translates the features' state for releases before v0.3.0
 		forbid: append([]string{"maille/node/feature"}, featurePackages...),
 		deep:   true,
 		why:    "the cluster layer, the store and the API transport are below the features, which register with them",

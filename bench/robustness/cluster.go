@@ -20,7 +20,6 @@ import (
 	"maille/bench/sim"
 	"maille/node"
 	"maille/node/config"
-	"maille/placement/state"
 	adminpb "maille/proto/admin"
 )
 
@@ -182,11 +181,6 @@ func (r *run) startCluster() {
 		must(p.node.WaitLinks(ctx, r.Nodes))
 	}
 	time.Sleep(healthCheckDelay)
-	// A restart before the switch would keep the cluster in store format 1, in which PINs are not unique across nodes.
-	for r.includes(schedule.ClaimPIN) && must(r.running()[0].saveSnapshot()).Format() < state.Format {
-		check(ctx.Err())
-		time.Sleep(time.Second)
-	}
 }
 
 func (r *run) running() (all []*process) {

@@ -13,7 +13,7 @@ import (
 	"maille/bench/robustness/schedule"
 	"maille/node/admin"
 	"maille/node/auth"
-	"maille/node/store/legacy"
+	"maille/placement/consensus"
 	"maille/placement/state"
 	"maille/proto/livekit"
 	sessionspb "maille/proto/sessions"
@@ -169,7 +169,7 @@ func (r *run) restoreSnapshot() history.Event {
 	}
 	m := r.newMachine(len(r.machines))
 	r.net.Isolate(m.Name())
-	check(legacy.Restore(m.Name(), m.options.Config.DataDir, snapshot, time.Now()))
+	check(consensus.Restore(m.Name(), m.options.Config.DataDir, snapshot, time.Now()))
 	r.boot(m)
 	defer r.cleanups.Go(m.process.close)
 	ctx, cancel := context.WithTimeout(context.Background(), settleTimeout)

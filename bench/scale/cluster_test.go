@@ -18,7 +18,6 @@ import (
 	"maille/bench/sim"
 	"maille/mesh/identity"
 	"maille/node/config"
-	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -74,9 +73,6 @@ func inCluster(t *testing.T, size int, fn func(*testing.T, *testCluster)) {
 			all = append(all, i)
 		}
 		c.start(all...)
-		c.waitFor(time.Minute, "the current store format", func() bool {
-			return c.all(func(n *node) bool { return n.store.Format() == state.Format })
-		})
 		time.Sleep(settleTime)
 		fn(t, c)
 		if n := c.linkDrops.Load(); n > 0 {

@@ -67,7 +67,7 @@ func (n *node) DialContext(ctx context.Context, network, addr string) (net.Conn,
 	return n.Host.DialContext(ctx, network, addr)
 }
 
-// startNode builds and starts the parts of a node in the order of node/build.go. All nodes run the current release,
+// startNode builds and starts the parts of a node in the order of node/build.go. No node has data to import,
 // so node/store/legacy is left out.
 func (c *testCluster) startNode(m *machine) *node {
 	n, cfg, log := &node{Host: m.host}, m.config, slog.New(slog.DiscardHandler)

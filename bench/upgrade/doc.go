@@ -1,4 +1,4 @@
-// Package upgrade tests that a rolling upgrade, a rollback and the switch to a new store format lose nothing. Its test
+// Package upgrade tests that a rolling upgrade and a rollback lose nothing. Its test
 // runs two maille binaries as real processes on Linux loopback addresses, and is skipped unless the flags -older and
 // -newer name them. Run it with make upgrade-test.
 package upgrade

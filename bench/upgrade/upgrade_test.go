@@ -1,15 +1,11 @@
 package upgrade
 
 import (
-	"bytes"
-	"context"
 	"flag"
 	"fmt"
-	"net/http"
 	"net/http/httptest"
 	"os/exec"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -42,39 +38,17 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	older, newer := release{name: "older", binary: *olderBinary}, release{name: "newer", binary: *newerBinary}
 	s := startScenario(t, older)
-	// A new cluster reaches its release's store format within seconds, long before the scenario has started.
-	migrates := !s.hasFormat(2)
 
 	t.Log("upgrading")
 	s.roll(newer)
-	if migrates && !s.hasFormat(1) {
-		t.Fatal("the cluster left store format 1 within the rollback window")
-	}
-
 	t.Log("rolling back")
 	s.roll(older)
-
-	t.Log("upgrading with a short rollback window")
-	newer.env = []string{"MAILLE_ROLLBACK_WINDOW_S=15"} // ends shortly after the last node has passed its checks
+	t.Log("upgrading again")
 	s.roll(newer)
-	for deadline := time.Now().Add(stepTimeout); !s.hasFormat(2); s.check() {
-		if time.Now().After(deadline) {
-			t.Fatal("the cluster has not switched to store format 2")
-		}
-		s.change(s.nodes[s.changes%len(s.nodes)]) // writes race with the switch
-	}
-
-	if migrates {
-		t.Log("restarting each node in store format 2")
-		s.roll(newer)
-	}
 	s.endMeeting()
 
 	t.Log("stopping all nodes")
 	stop(t, s.nodes...)
-	if migrates {
-		checkRefusesToStart(t, older, s.nodes[0])
-	}
 	for _, n := range s.nodes {
 		n.start(newer)
 	}
@@ -86,13 +60,20 @@ func TestRollingUpgrade(t *testing.T) {
 	t.Logf("%d changes of keys, rules and removed participants; the call was transferred %d times", s.changes, s.phone.transfers.Load())
 }
 
-func startScenario(t *testing.T, r release) *scenario {
+// newScenario prepares the nodes' directories.
+func newScenario(t *testing.T, r release) *scenario {
 	s := &scenario{t: t, webhooks: newReceiver(), data: data{
 		rules: make(map[string]string), admitted: make(map[string]string), rejected: make(map[string]string),
 	}}
 	server := httptest.NewServer(s.webhooks)
 	t.Cleanup(server.Close)
 	s.nodes = newNodes(t, r, server.URL)
+	return s
+}
+
+// startAndFill starts the nodes, and creates a trunk, a rule and a key.
+func (s *scenario) startAndFill(r release) {
+	t := s.t
 	for _, n := range s.nodes {
 		n.start(r)
 	}
@@ -106,6 +87,12 @@ func startScenario(t *testing.T, r release) *scenario {
 	s.trunk = trunk.SipTrunkId
 	s.createRule(first, callerNumber, "")
 	s.addKey(first)
+}
+
+func startScenario(t *testing.T, r release) *scenario {
+	s := newScenario(t, r)
+	s.startAndFill(r)
+	first := s.nodes[0]
 	s.speaker, s.phone = startSpeaker(t, s.nodes), startPhone(t, first)
 	s.webhooks.expect(roomName, "room_started")
 	s.webhooks.expect(speakerName, "participant_joined", "track_published")
@@ -188,27 +175,4 @@ func (s *scenario) endMeeting() {
 	s.speaker.leave()
 	s.speaker = nil
 	s.webhooks.expect(speakerName, "participant_left")
-}
-
-// hasFormat reports whether all nodes report a store format. Releases that only know format 1 report none.
-func (s *scenario) hasFormat(format int) bool {
-	for _, n := range s.nodes {
-		_, metrics, err := n.request(http.MethodGet, adminPort, "/metrics", "", nil)
-		must(s.t, err)
-		if !bytes.Contains(metrics, fmt.Appendf(nil, "\nmaille_store_format %d\n", format)) {
-			return false
-		}
-	}
-	return true
-}
-
-// checkRefusesToStart checks that a release exits with an explanation instead of using a stopped node's data directory.
-func checkRefusesToStart(t *testing.T, r release, n *node) {
-	ctx, cancel := context.WithTimeout(t.Context(), stepTimeout)
-	defer cancel()
-	out, err := r.command(ctx, "serve", "-c", n.configPath()).CombinedOutput()
-	if err == nil || ctx.Err() != nil || !strings.Contains(string(out), "it has format 2, and this version of maille reads format 1") {
-		t.Fatalf("the %s release did not refuse the migrated data directory: %v\n%s", r.name, err, out)
-	}
-	t.Logf("the %s release refuses to start: %s", r.name, strings.TrimSpace(string(out)))
 }

@@ -19,7 +19,6 @@ import (
 	"maille/node/config"
 	"maille/node/meet"
 	"maille/node/standalone"
-	"maille/node/store/legacy"
 	"maille/placement/consensus"
 	"maille/placement/state"
 )
@@ -250,7 +249,7 @@ This node's previous store is kept in the "damaged" subdirectory of its data_dir
 				}
 			}
 			restored := meet.CancelVotes(revoke.apply(s, time.Now()), time.Now())
-			if err := legacy.Restore(cfg.Name, cfg.DataDir, restored, time.Now()); err != nil {
+			if err := consensus.Restore(cfg.Name, cfg.DataDir, restored, time.Now()); err != nil {
 				return explainStore(err, cfg, o.file)
 			}
 			fmt.Fprintf(out, "%s is now the only voter, with %d rooms.\n", cfg.Name, s.NumRooms())

@@ -49,7 +49,7 @@ type Node struct {
 	Keys uint64
 	// GossipKey identifies the node's gossip encryption key. It is a prefix of the key's hash.
 	GossipKey uint32
-	// LargeStore is false for a release that replicates at most 512 MiB of entries.
+	// LargeStore is always true. v1.4.0 limits the store to 448 MiB while a node does not advertise it.
 	LargeStore bool
 	Load       Load
 }

@@ -20,9 +20,6 @@ type Ring struct {
 	// Agreed is true once all nodes know Signer. Until then, Signer is used only for tokens whose API key can no longer
 	// sign.
 	Agreed bool
-	// Legacy is true while nodes of a release that cannot verify seals may be members. Signer then signs refreshed
-	// tokens instead of sealing them.
-	Legacy bool
 }
 
 // APIKey holds the secret and state of an application's API key.
@@ -129,7 +126,7 @@ func (r *Ring) signRefreshed(key string, t *jwt.Token) (string, error) {
 	switch {
 	case k.State == Ended:
 		return "", &Error{Kind: WithdrawnKey}
-	case r.Signer != "" && (!valid || r.Agreed && r.Legacy):
+	case r.Signer != "" && !valid:
 		t.Header["kid"] = r.Signer
 		return t.SignedString(r.Mesh[r.Signer])
 	case !valid:

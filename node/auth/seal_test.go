@@ -35,15 +35,14 @@ func TestApplicationVerifiesRefreshedToken(t *testing.T) {
 	if !signedBy(refreshWith(t, r, "ann"), []byte(secret)) {
 		t.Error("the API secret does not verify a refreshed token")
 	}
-	r.Legacy = true
-	old := refreshWith(t, r, "ann")
+	old := refreshWith(t, sealingRing(map[string]APIKey{key: {Secret: secret, State: Closed}}), "ann")
 	if !signedBy(old, r.Mesh["ab12"]) {
-		t.Error("an older node could not verify the token after its API key is revoked")
+		t.Error("the cluster does not sign the token of a revoked API key")
 	}
 	v := verifier()
 	v.Use(sealingRing(r.API))
 	if _, err := v.Verify(old); err != nil {
-		t.Errorf("a token from before the upgrade: %v", err)
+		t.Errorf("a token that the cluster has signed: %v", err)
 	}
 }
 
@@ -92,8 +91,7 @@ func TestSeal(t *testing.T) {
 func TestNodeWithoutClusterKeysAsksForRetry(t *testing.T) {
 	r := sealingRing(map[string]APIKey{key: {Secret: secret}})
 	sealed := refreshWith(t, r, "ann")
-	r.Legacy = true
-	signed := refreshWith(t, r, "ann")
+	signed := refreshWith(t, sealingRing(map[string]APIKey{key: {Secret: secret, State: Closed}}), "ann")
 	for _, tt := range []struct {
 		name, token string
 		ring        *Ring

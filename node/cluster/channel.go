@@ -12,8 +12,8 @@ const (
 	// batchSize is the message size, in bytes, above which no more items are added. It is limited because the link's
 	// other channels are blocked while a message is being written.
 	batchSize = 256 << 10
-	// batchItems limits the number of items per message. Releases before v0.3.0 reject more than 500 revocations in one
-	// message.
+	// batchItems limits the number of items per message. Small items would otherwise keep the receiver's handler busy
+	// for long.
 	batchItems = 500
 	// flushInterval is how often Flush checks the queues.
 	flushInterval = 10 * time.Millisecond

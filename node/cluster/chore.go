@@ -18,8 +18,8 @@ type Chore struct {
 }
 
 // Designated reports whether this node must do a chore now: it is eligible, and every eligible node whose name sorts
-// before its own has been Down for the chore's Delay. It needs no quorum and sends no message. v1.3.0 and earlier use
-// the same order without a delay, so the order must not change while they can be in the cluster.
+// before its own has been Down for the chore's Delay. It needs no quorum and sends no message. All releases in a
+// cluster must use the same order.
 func (c *Cluster) Designated(chore Chore) bool {
 	// Gossip can drop a failed node before the delay has passed, so the candidates cannot come from Nodes.
 	c.mu.Lock()

@@ -21,7 +21,6 @@ import (
 	"maille/node/room/sid"
 	"maille/placement"
 	"maille/placement/consensus"
-	"maille/placement/state"
 	meshpb "maille/proto/mesh"
 	"maille/proto/meshrpc"
 	"maille/relay/fault"
@@ -88,8 +87,6 @@ type GossipKeys struct {
 type Mesh struct {
 	// Rooms must be set before Start.
 	Rooms RoomHost
-	// ReadyFormat is passed to placement as Config.ReadyFormat. It may be replaced before Start.
-	ReadyFormat func() uint32
 
 	cfg           MeshConfig
 	log           *slog.Logger
@@ -126,8 +123,7 @@ func OpenMesh(cfg MeshConfig) (*Mesh, error) {
 		return nil, err
 	}
 	m := &Mesh{
-		ReadyFormat: func() uint32 { return state.Format },
-		cfg:         cfg, log: cfg.Log, started: make(chan struct{}), peersChanged: make(chan struct{}, 1),
+		cfg: cfg, log: cfg.Log, started: make(chan struct{}), peersChanged: make(chan struct{}, 1),
 		self: view.Node{
 			Name: c.Name, Region: c.Region, Version: cfg.Version, State: view.Serving, Voter: true,
 			Link: c.AdvertiseAddr(c.Ports.Link), Cluster: c.AdvertiseAddr(c.Ports.Cluster), Signal: c.SignalURL(), Started: time.Now(),
@@ -164,7 +160,6 @@ func (m *Mesh) newPlacement() (*placement.Service, error) {
 		BootstrapExpect: m.cfg.Config.BootstrapExpect, Regions: m.cfg.Config.AllowedRegions,
 		Rooms:       func() []*meshpb.RoomReport { return m.Rooms.Reports() },
 		Provisional: func() []*meshpb.Room { return m.Rooms.Provisional() },
-		ReadyFormat: func() uint32 { return m.ReadyFormat() },
 		Forward:     placement.GRPC(func(node string) (grpc.ClientConnInterface, error) { return m.Conn(node) }),
 		Peer: func(ctx context.Context) string {
 			name, _ := rpc.PeerFrom(ctx)

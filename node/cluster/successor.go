@@ -8,8 +8,7 @@ import (
 )
 
 // Succession returns the candidates that are Alive, in takeover order. Nodes that agree on the candidates arrive at the
-// same order without exchanging messages. v1.2.0 and earlier sort by name, so the order must not change while they can
-// be in the cluster.
+// same order without exchanging messages. All releases in a cluster must use the same order.
 func (c *Cluster) Succession(candidates []string) []string {
 	line := slices.DeleteFunc(slices.Clone(candidates), func(node string) bool { return !c.Health(node).Alive() })
 	slices.Sort(line)

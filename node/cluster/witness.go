@@ -10,7 +10,7 @@ import (
 )
 
 // hearsMethod asks a peer whether the node named in the request is Responsive. If so, the response contains that
-// node's name. Releases before v0.3.0 respond with Absent.
+// node's name.
 const hearsMethod = "HearsNode"
 
 // witnessPoll collects the answers of all peers about one node.
@@ -53,7 +53,7 @@ func (c *Cluster) runPoll(p *witnessPoll, node string) {
 		}
 		fault.Critical(&wg, func() {
 			switch a, err := c.transport.Call(ctx, peer, &meshpb.RoomCall{Method: hearsMethod, Request: []byte(node)}); {
-			case err != nil || a.Absent:
+			case err != nil:
 			case a.Node == node:
 				p.heard.Add(1)
 			default:

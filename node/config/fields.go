@@ -214,7 +214,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "rollback_window_s", Example: "3600", ptr: func(c *Config) any { return &c.RollbackWindowS },
-		Doc: "After an upgrade to a release with a new store format, the cluster switches to that format\nonce every node has run for this many seconds. From then on it cannot be downgraded.",
+		Doc: "Has no effect. A cluster moves to the current store format as soon as it has a leader.",
 	},
 	{
 		Key: "bandwidth_mbit", Example: "1000", ptr: func(c *Config) any { return &c.BandwidthMbit },

@@ -12,7 +12,7 @@ import (
 
 // The version of a lease's entry is that of the entry that its writer knew, plus a step. Unlike in other tables, no
 // clock decides a conflict, so what a node writes from an outdated view loses, however late it arrives. Each step
-// outweighs many of the one before it. v1.3.0 and earlier use their clocks, and so win with their latest write.
+// outweighs many of the one before it.
 const (
 	renewalStep  = 1           // a provisional write by the holder; 35 days of renewals every 30 s equal takeoverStep
 	takeoverStep = 100_000     // a provisional claim by another node

@@ -6,7 +6,7 @@ import (
 )
 
 // Snapshot returns the Raft state together with the durable entries that are in effect on this node but not in Raft:
-// provisional entries and, under store format 1, all of them. The result is for a backup, and must not be replicated.
+// provisional entries, and those that it has yet to import. The result is for a backup, and must not be replicated.
 func (s *Store) Snapshot() *state.State {
 	s.follow()
 	s.mu.Lock()

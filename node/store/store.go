@@ -43,8 +43,6 @@ type Store struct {
 	cancel   context.CancelFunc
 	wg       sync.WaitGroup
 	unwatch  func()
-	divert   func(*meshpb.Entry) bool // see Divert
-	switchBy time.Time                // see ExpectSwitch
 	locks    keyLock
 	scrubDue atomic.Bool // see Scrub
 
@@ -129,6 +127,9 @@ func (s *Store) Close() error {
 func (s *Store) Format() uint32 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.base.Index() == 0 { // the first command sets it
+		return state.Format
+	}
 	return s.base.Format()
 }
 
@@ -204,7 +205,7 @@ func (s *Store) follow() {
 			s.lastVersion = max(s.lastVersion, s.base.Entry(key).GetVersion())
 			refresh(key)
 		}
-		if s.base != s.live || s.live.Format() < 2 {
+		if s.base != s.live {
 			return
 		}
 		defer s.wakeCommitter()

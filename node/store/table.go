@@ -241,7 +241,7 @@ func (t *Table[M]) AwaitCommit(ctx context.Context, id string) bool {
 func (t *Table[M]) Share(id string, m M) error {
 	e, err := t.entry(id, m, t.index.kind.Life)
 	if err == nil {
-		t.share(e)
+		t.store.put(e, false)
 	}
 	return err
 }
@@ -249,17 +249,8 @@ func (t *Table[M]) Share(id string, m M) error {
 // Unshare deletes a shared entry. A node that is unreachable for longer than tombstoneLife keeps it until it expires.
 func (t *Table[M]) Unshare(id string) {
 	if e, err := t.store.newEntry(t.index, id, nil, tombstoneLife); err == nil { // cannot fail for the ID of an existing entry
-		t.share(e)
-	}
-}
-
-// share keeps an entry with Kind.Reaches from store format 1, which sends all entries to all nodes.
-func (t *Table[M]) share(e *meshpb.Entry) {
-	if t.index.kind.Reaches == nil {
 		t.store.put(e, false)
-		return
 	}
-	t.store.announce(&overlayEntry{Entry: e, source: t.store.cfg.Cluster.Self()})
 }
 
 // Merge takes the result of Entries on another node, and stores each entry that is newer than the local one as a

@@ -42,7 +42,7 @@ type Tx struct {
 
 // Transact runs fn, which locks names, reads entries and then writes. If another node has written under one of the same
 // names since, the write fails, fn must return that error, and Transact runs it again on the new state. Each write is
-// committed separately. In store format 1, and with a leader of a release before v1.0.0, a lock only affects this node.
+// committed separately.
 func Transact[T any](ctx context.Context, s *Store, fn func(*Tx) (T, error)) (none T, _ error) {
 	for deadline := time.Now().Add(transactTimeout); ; {
 		out, err := attempt(s, fn)

@@ -3,14 +3,12 @@ package store
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 	"unicode/utf8"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"maille/mesh/view"
 	"maille/placement"
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"
@@ -55,10 +53,6 @@ const operatorReserve = 256 << 20
 // Capacity is the size in bytes that all tables share.
 const Capacity = state.MaxEntriesSize - operatorReserve
 
-// formerCapacity is the Capacity of releases without view.Node.LargeStore. Their replicas would reject the writes beyond it
-// that the others apply.
-const formerCapacity = 448 << 20
-
 // takesReserve reports whether e would grow its table into operatorReserve. The caller must hold mu.
 func (s *Store) takesReserve(t *index, e *meshpb.Entry) bool {
 	total := entrySize(e)
@@ -71,18 +65,11 @@ func (s *Store) takesReserve(t *index, e *meshpb.Entry) bool {
 	for _, other := range s.tables {
 		total += other.bytes
 	}
-	return total > Capacity || total > formerCapacity && hasSmallStore(s.cfg.Cluster.Members())
-}
-
-func hasSmallStore(members view.Snapshot) bool {
-	return slices.ContainsFunc(members.Nodes, func(n view.Node) bool { return !n.LargeStore })
+	return total > Capacity
 }
 
 // put makes an entry take effect on this node and announces it.
 func (s *Store) put(e *meshpb.Entry, provisional bool) {
-	if s.diverted(e) {
-		return
-	}
 	s.announce(&overlayEntry{Entry: e, source: s.cfg.Cluster.Self(), provisional: provisional})
 	s.wakeCommitter()
 }
@@ -106,12 +93,6 @@ func (s *Store) commitNow(ctx context.Context, e *meshpb.Entry) error {
 func (s *Store) commitLast(ctx context.Context, write *meshpb.WriteEntries) (uint64, error) {
 	e := write.Entries[len(write.Entries)-1]
 	res, err := s.submit(ctx, write)
-	if errors.Is(err, placement.ErrInvalid) { // the leader still uses store format 1
-		if s.diverted(e) {
-			return 0, nil
-		}
-		res, err = s.submit(ctx, write)
-	}
 	if errors.Is(err, placement.ErrNoQuorum) {
 		return 0, status.Error(codes.Unavailable,
 			"the cluster has no leader to commit this change; retry when `maille status` shows one")

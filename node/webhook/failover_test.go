@@ -246,7 +246,7 @@ func TestAttemptsGoThroughTheProducer(t *testing.T) {
 	})
 }
 
-// Nodes that run a release without an outbox, or lack the target, neither send nor hold its events.
+// Nodes that have not started their outbox, or lack the target, neither send nor hold its events.
 func TestUnfitNodesAreSkipped(t *testing.T) {
 	inCluster(t, func(t *testing.T, w *testCluster) {
 		b := w.backend("meet", nil)

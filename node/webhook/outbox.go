@@ -45,8 +45,7 @@ type peer struct {
 	unsynced bool // this node owes the peer a synced message
 	asked    bool // this node is waiting for a hello from the peer
 
-	deduplicates bool
-	stoppedAt    time.Time // when the peer announced its shutdown, or zero
+	stoppedAt time.Time // when the peer announced its shutdown, or zero
 }
 
 func (p *peer) serves(q *queue) bool { return q.to.perEgress || slices.Contains(p.targets, q.target) }
@@ -81,8 +80,6 @@ type effects interface {
 	queue(peer, item string)
 	// save stores a record, or deletes it if value is nil.
 	save(key string, value []byte)
-	// finished reports that an event held by this node needs no more delivery attempts.
-	finished(e *Event)
 	// repeat signals that outbox.takeRepeats may return events.
 	repeat()
 	drop(reason string, err error)
@@ -136,12 +133,10 @@ func (o *outbox) stamp(now time.Time) int64 {
 // produce adds an event that this node generated.
 func (o *outbox) produce(e *Event, now time.Time) {
 	if o.isRepeat(e) || !o.serves(e) { // a reload may just have removed the target
-		o.do.finished(e)
 		return
 	}
 	if o.full(e) {
 		o.do.drop(full, errFull)
-		o.do.finished(e)
 		return
 	}
 	d := o.insert(e, time.Time{}, now)
@@ -152,10 +147,10 @@ func (o *outbox) produce(e *Event, now time.Time) {
 	d.queue.schedule()
 }
 
-// adopt adds an event that was produced earlier, and delays its delivery by at least hold.
-func (o *outbox) adopt(e *Event, hold time.Duration, now time.Time) {
+// adopt adds an event that was produced earlier, and delays its delivery by RestartHold.
+func (o *outbox) adopt(e *Event, now time.Time) {
 	key := Key(e)
-	d, until := o.byKey[key], now.Add(max(hold, moveHold))
+	d, until := o.byKey[key], now.Add(RestartHold)
 	if d == nil {
 		if o.isFinished(key) || !o.serves(e) {
 			return
@@ -313,7 +308,6 @@ func (o *outbox) finish(key, source string, now time.Time) {
 func (o *outbox) announce(d *delivery, source string) {
 	o.remember(d.key)
 	o.remember(deliveryID(d.Event))
-	o.do.finished(d.Event)
 	owed := slices.DeleteFunc(d.holderNames(), func(name string) bool { return name == source })
 	o.setMarker(d.key, owed)
 	for _, name := range owed {
@@ -356,7 +350,6 @@ func (o *outbox) sweep(now time.Time) (nextAt time.Time) {
 				}
 				o.remove(d, now)
 				o.do.save(d.key, nil)
-				o.do.finished(d.Event)
 			}
 		}
 		for key := range o.markers {

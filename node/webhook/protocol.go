@@ -10,7 +10,7 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// channelName is the link channel used by the outbox. Releases without an outbox never send a hello on it.
+// channelName is the link channel used by the outbox.
 const channelName = "outbox"
 
 // Each item in the channel's queue is one of these letters, followed by an event key if the message refers to an event.
@@ -36,7 +36,8 @@ func (o *outbox) encode(to, item string, now time.Time) *meshpb.OutboxItem {
 	switch {
 	case kind == askHello || kind == sayHello:
 		out.Body = &meshpb.OutboxItem_Hello{Hello: &meshpb.OutboxHello{
-			Run: o.run, Targets: o.configured, Ask: kind == askHello, Deduplicates: true, Stopping: o.stopping,
+			Run: o.run, Targets: o.configured, Ask: kind == askHello, Stopping: o.stopping,
+			Deduplicates: true, // v1.4.0 repeats no events without it
 		}}
 	case kind == sayDone:
 		out.Body = &meshpb.OutboxItem_Done{Done: key}
@@ -91,7 +92,7 @@ func (o *outbox) receiveHello(from string, m *meshpb.OutboxHello, now time.Time)
 		return
 	}
 	o.links++
-	o.peers[from] = &peer{name: from, hash: rendezvous.Hash(from), run: m.Run, targets: m.Targets, link: o.links, since: now, unsynced: true, deduplicates: m.Deduplicates}
+	o.peers[from] = &peer{name: from, hash: rendezvous.Hash(from), run: m.Run, targets: m.Targets, link: o.links, since: now, unsynced: true}
 	if m.Stopping {
 		o.peers[from].stoppedAt = now
 	}

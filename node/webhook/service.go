@@ -66,8 +66,6 @@ type Service struct {
 	random             func() float64 // for retry jitter
 	counters           counters
 
-	onProduced, onFinished func(*Event)
-
 	events  chan incoming
 	repeats chan struct{} // capacity 1
 	wake    chan struct{} // capacity 1
@@ -80,8 +78,7 @@ type Service struct {
 	mu       sync.Mutex // guards the fields below
 	state    state
 	outbox   *outbox
-	ended    []*Event // finished events not yet passed to onFinished
-	relaying int      // attempts in flight for other nodes
+	relaying int // attempts in flight for other nodes
 }
 
 // New opens the outbox and subscribes to the node's events. A node needs the Service even without URLs, because a
@@ -93,7 +90,6 @@ func New(d feature.Deps) (*Service, error) {
 		faults: d.Faults, random: rand.Float64,
 		client: newClient(d.Faults, d.Net.DialContext, proxy), restricted: newClient(d.Faults, d.Destinations.Dialer(d.Net), nil),
 		proxy: proxy, destinations: d.Destinations,
-		onProduced: func(*Event) {}, onFinished: func(*Event) {},
 		events: make(chan incoming, maxEvents), repeats: make(chan struct{}, 1),
 		wake: make(chan struct{}, 1), closing: make(chan struct{}),
 	}
@@ -158,7 +154,6 @@ func (s *Service) Close() error {
 	s.update(func(time.Time) { s.state = closed })
 	s.cancel()
 	s.wg.Wait()
-	s.notifyFinished()
 	s.client.CloseIdleConnections()
 	s.restricted.CloseIdleConnections()
 	return s.journal.Close()
@@ -288,7 +283,6 @@ func (s *Service) fanOut(from *livekit.WebhookEvent) {
 			s.drop(tooLarge, err)
 			continue
 		}
-		s.onProduced(e)
 		s.update(func(now time.Time) { s.outbox.produce(e, now) })
 	}
 }
@@ -310,7 +304,6 @@ func (s *Service) run() {
 		if ready {
 			nextAt = s.step()
 		}
-		s.notifyFinished()
 		if nextAt = earlier(nextAt, s.counters.report(s.log, now, s.waiting())); nextAt.IsZero() {
 			timer.Stop()
 		} else {
@@ -381,16 +374,6 @@ func (s *Service) deliver(d *delivery, via string) {
 	})
 }
 
-func (s *Service) notifyFinished() {
-	s.mu.Lock()
-	ended := s.ended
-	s.ended = nil
-	s.mu.Unlock()
-	for _, e := range ended {
-		s.onFinished(e)
-	}
-}
-
 // These methods and drop implement the effects interface.
 
 func (s *Service) repeat() {
@@ -402,4 +385,3 @@ func (s *Service) repeat() {
 
 func (s *Service) queue(peer, item string)       { s.channel.Queue(peer, item) }
 func (s *Service) save(key string, value []byte) { s.journal.Put(key, value) }
-func (s *Service) finished(e *Event)             { s.ended = append(s.ended, e) }

@@ -117,26 +117,12 @@ func (w *witness) sweep(now time.Time) {
 	}
 }
 
-// deduplicates reports whether every possible sender drops repeats. While a release before v1.0.0 is running, events
-// are repeated only after a failure.
-func (o *outbox) deduplicates() bool {
-	for _, p := range o.peers {
-		if !p.deduplicates {
-			return false
-		}
-	}
-	return true
-}
-
 // admit returns the events to produce, in order, when this node publishes or witnesses one.
 func (o *outbox) admit(in incoming, now time.Time) []*livekit.WebhookEvent {
-	switch {
-	case in.witnessed && in.producer != o.self:
+	if in.witnessed && in.producer != o.self {
 		o.repeats = append(o.repeats, o.witness.add(in.WebhookEvent, in.producer, now)...)
-	case o.deduplicates():
+	} else {
 		o.repeats = append(append(o.repeats, o.witness.take(in.WebhookEvent, now)...), in.WebhookEvent)
-	case !in.witnessed:
-		o.repeats = append(o.repeats, in.WebhookEvent)
 	}
 	return o.takeRepeats()
 }
@@ -146,13 +132,10 @@ func (o *outbox) takeRepeats() (out []*livekit.WebhookEvent) {
 	return out
 }
 
-// peerLost repeats a peer's events, except those that it handed over in a clean shutdown. A release before v1.0.0 does
-// not announce its shutdown, so none of its events are repeated.
+// peerLost repeats a peer's events, except those that it handed over in a clean shutdown.
 func (o *outbox) peerLost(p *peer, now time.Time) {
-	if p.deduplicates { // even after a clean shutdown: a Raft leader can still commit rooms once its outbox has closed
-		o.witness.lostAt[p.name] = now
-	}
-	o.witness.drop(func(e witnessed) bool { return e.producer == p.name && (!p.deduplicates || !e.at.After(p.stoppedAt)) })
+	o.witness.lostAt[p.name] = now // even after a clean shutdown: a Raft leader can still commit rooms once its outbox has closed
+	o.witness.drop(func(e witnessed) bool { return e.producer == p.name && !e.at.After(p.stoppedAt) })
 	o.repeats = append(o.repeats, o.witness.takeFrom(p.name, now)...)
 	o.do.repeat()
 }

@@ -10,6 +10,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
+
+	"maille/placement/state"
+	meshpb "maille/proto/mesh"
 )
 
 // firstRelease returns a directory as ec44f06 stored it with raft-boltdb v2.3.1, and the entries of its log.
@@ -70,4 +73,30 @@ func contents(t *testing.T, b *boltStore) map[string]string {
 		})
 	}))
 	return out
+}
+
+func TestRestoreConvertsFormat1(t *testing.T) {
+	dir := t.TempDir()
+	restore := func(keys ...string) *state.State {
+		var entries []*meshpb.Entry
+		for _, key := range keys {
+			entries = append(entries, &meshpb.Entry{Key: key, Version: 1})
+		}
+		must(t, Restore("n1", dir, state.New().WithEntries(entries), time.Now()))
+		stored, err := Inspect(dir)
+		must(t, err)
+		if stored.State.Format() != state.Format || !stored.State.Imports("n1") {
+			t.Errorf("the store has format %d, or would not import shared.db", stored.State.Format())
+		}
+		return stored.State
+	}
+	if restore("first").Entry("first") == nil {
+		t.Error("an entry of the snapshot is missing")
+	}
+	if restore().Entry("first") == nil {
+		t.Error("a snapshot without entries has erased those of the store")
+	}
+	if st := restore("second"); st.Entry("first") != nil || st.Entry("second") == nil {
+		t.Error("a snapshot with entries has not replaced those of the store")
+	}
 }

@@ -6,11 +6,13 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"maille/placement/state"
+	meshpb "maille/proto/mesh"
 )
 
 // The functions in this file operate on the store of a stopped server. They are used to recover a cluster that has
@@ -70,16 +72,25 @@ func Restore(name, dir string, s *state.State, now time.Time) error {
 	} else if errors.Is(err, ErrInUse) {
 		return err
 	}
-	// A format 1 snapshot contains no entries. Restoring one must not erase the keys and SIP trunks in the existing
-	// store.
-	if old, err := Inspect(dir); err == nil && old.State.Format() > s.Format() {
-		s = s.WithEntriesOf(old.State)
+	if s.Format() < state.Format {
+		s = fromFormat1(name, dir, s)
 	}
 	f, err := replaceFiles(stoppedConfig(dir))
 	if err != nil {
 		return err
 	}
 	return errors.Join(f.reset(name, s, uint64(now.UnixMilli()), 1), f.close())
+}
+
+// fromFormat1 converts a snapshot of store format 1. The earliest of those have no entries, and restoring one must not
+// erase the keys and SIP trunks in dir: in its store, or else in the shared.db that the node then imports.
+func fromFormat1(name, dir string, s *state.State) *state.State {
+	if old, err := Inspect(dir); err == nil && old.State.Format() > s.Format() && len(slices.Collect(s.Entries())) == 0 {
+		return s.WithEntriesOf(old.State)
+	}
+	set := &meshpb.SetFormat{Format: state.Format, Importers: []string{name}}
+	s, _ = state.Apply(s, &meshpb.Command{Body: &meshpb.Command_SetFormat{SetFormat: set}}) // cannot be rejected
+	return s
 }
 
 func stoppedConfig(dir string) Config { return Config{Dir: dir, Log: slog.New(slog.DiscardHandler)} }

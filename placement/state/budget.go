@@ -9,7 +9,7 @@ import (
 )
 
 // A meeting's host can set its metadata, so rooms with large settings get only a share of MaxBytes. The leader checks
-// the budget before it proposes a command. Apply cannot check it, because releases before v0.3.0 would not.
+// the budget before it proposes a command. Apply cannot check it, because stored logs must replay unchanged.
 const (
 	// OrdinarySize is the size in bytes up to which a room's settings count as ordinary. It fits a few agents, a
 	// recording request and the metadata that meeting applications set.

@@ -108,6 +108,9 @@ func (s *State) Format() uint32 { return max(s.format, 1) }
 // Imports reports whether a node still has to import the entries that it stored under format 1.
 func (s *State) Imports(node string) bool { return slices.Contains(s.importers, node) }
 
+// Importers returns the nodes for which Imports is true. The result must not be modified.
+func (s *State) Importers() []string { return s.importers }
+
 // WithEntriesOf returns a copy of s with the format and entries of other.
 func (s *State) WithEntriesOf(other *State) *State {
 	next := *s
@@ -167,7 +170,7 @@ func Newer(a, b *meshpb.Entry) bool {
 func writeEntries(s *State, nowMs int64, c *meshpb.WriteEntries) (*State, *meshpb.Result) {
 	switch {
 	case s.Format() < 2:
-		return reject(s, meshpb.Error_INVALID, "unknown command") // same result as on a format 1 server
+		return reject(s, meshpb.Error_INVALID, "unknown command") // stored logs must replay unchanged
 	case c.Importer != "" && !s.Imports(c.Importer):
 		return reject(s, meshpb.Error_NOT_FOUND, "node %q has nothing left to import", c.Importer)
 	}

@@ -15,7 +15,7 @@ func Guards(c *meshpb.WriteEntries) []*meshpb.Entry {
 }
 
 // CheckGuards returns nil if a command may be proposed, and otherwise its result. Apply does not make this check,
-// because the replicas of releases before v1.0.0 would decide differently.
+// because stored logs must replay unchanged.
 func (s *State) CheckGuards(c *meshpb.WriteEntries) *meshpb.Result {
 	for _, guard := range Guards(c) {
 		if s.Entry(guard.Key).GetVersion()+1 == guard.Version {

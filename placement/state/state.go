@@ -11,10 +11,9 @@
 // fields that it does not know, which would make its state diverge. Every version must therefore apply the commands of
 // the first release exactly as that release did.
 //
-// New commands, and new fields that affect Apply's decisions, belong to a new store format. The leader proposes
-// SetFormat only after every server in the Raft configuration has reported that it is ready, and until then Apply
-// rejects the new commands as an older node does. Fields that Apply only stores, such as room settings, can be added at
-// any time, because older versions preserve them.
+// New commands, and new fields that affect Apply's decisions, belong to a new store format. Apply rejects them until
+// SetFormat, which must not be proposed while a server cannot apply that format. Fields that Apply only stores, such as
+// room settings, can be added at any time, because older versions preserve them.
 package state
 
 import (

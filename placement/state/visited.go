@@ -4,7 +4,7 @@ import "strconv"
 
 // VisitedRoomPrefix, followed by a room's VisitID, is the key of the entry that marks the room as visited: a
 // participant has joined it, so its departure timeout applies instead of its empty timeout. The mark is not a field of
-// the room, because the replicas of v1.3.0 would not set it.
+// the room, because stored logs must replay unchanged.
 const VisitedRoomPrefix = "visited-room/"
 
 // VisitID returns the ID of the mark for the room with the given epoch.

@@ -167,7 +167,7 @@ type WriteEntries struct {
 	ImportDone bool   `protobuf:"varint,4,opt,name=import_done,json=importDone,proto3" json:"import_done,omitempty"` // the importer has no further entries
 	Expire     bool   `protobuf:"varint,5,opt,name=expire,proto3" json:"expire,omitempty"`                           // remove all expired entries
 	// The first entries, this many, are guards. The leader proposes the command only if each raises the stored version by
-	// exactly one. Replicas ignore the field, and so does a leader of an older release.
+	// exactly one. Replicas ignore the field.
 	Guards        uint32 `protobuf:"varint,6,opt,name=guards,proto3" json:"guards,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -476,8 +476,7 @@ type ReportRequest struct {
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Rooms         []*RoomReport          `protobuf:"bytes,2,rep,name=rooms,proto3" json:"rooms,omitempty"`
 	Incarnation   string                 `protobuf:"bytes,3,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
-	Applied       uint64                 `protobuf:"varint,4,opt,name=applied,proto3" json:"applied,omitempty"`                            // index of the last log entry applied
-	ReadyFormat   uint32                 `protobuf:"varint,5,opt,name=ready_format,json=readyFormat,proto3" json:"ready_format,omitempty"` // newest store format to which the node agrees to move; 0 in releases of format 1
+	Applied       uint64                 `protobuf:"varint,4,opt,name=applied,proto3" json:"applied,omitempty"` // index of the last log entry applied
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -536,13 +535,6 @@ func (x *ReportRequest) GetIncarnation() string {
 func (x *ReportRequest) GetApplied() uint64 {
 	if x != nil {
 		return x.Applied
-	}
-	return 0
-}
-
-func (x *ReportRequest) GetReadyFormat() uint32 {
-	if x != nil {
-		return x.ReadyFormat
 	}
 	return 0
 }
@@ -2679,13 +2671,12 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x04room\x18\x01 \x01(\v2\x11.maille.mesh.RoomR\x04room\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x18\n" +
 	"\acreated\x18\x03 \x01(\bR\acreated\x12\x14\n" +
-	"\x05index\x18\x04 \x01(\x04R\x05index\"\xb1\x01\n" +
+	"\x05index\x18\x04 \x01(\x04R\x05index\"\x94\x01\n" +
 	"\rReportRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12-\n" +
 	"\x05rooms\x18\x02 \x03(\v2\x17.maille.mesh.RoomReportR\x05rooms\x12 \n" +
 	"\vincarnation\x18\x03 \x01(\tR\vincarnation\x12\x18\n" +
-	"\aapplied\x18\x04 \x01(\x04R\aapplied\x12!\n" +
-	"\fready_format\x18\x05 \x01(\rR\vreadyFormat\"\xce\x01\n" +
+	"\aapplied\x18\x04 \x01(\x04R\aappliedJ\x04\b\x05\x10\x06\"\xce\x01\n" +
 	"\n" +
 	"RoomReport\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12\x14\n" +

@@ -81,8 +81,7 @@ func (k *Keyring) Fingerprints() (hashes map[string]string, conflicts []string) 
 // Agreed reports whether all running nodes have the same keys and have dropped the previous gossip key.
 func (k *Keyring) Agreed() bool {
 	set, gossip := k.current()
-	ok, _ := set.Agreed(k.cfg.Config.Name, k.cfg.Mesh.Members().Nodes)
-	return ok && (set.Gossip == nil || len(gossip) == 1 && slices.Equal(gossip[0], set.Gossip.Secret))
+	return set.Agreed(k.cfg.Config.Name, k.cfg.Mesh.Members().Nodes) && (set.Gossip == nil || len(gossip) == 1 && slices.Equal(gossip[0], set.Gossip.Secret))
 }
 
 // Change adds, revokes or rotates a key. Without a quorum it fails with Unavailable. allNodes returns the keys of every

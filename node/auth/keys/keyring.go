@@ -32,9 +32,6 @@ const (
 	// tokenKeyInterval is how often a node checks whether it can create the first token key. Creating it requires a
 	// Raft leader, and the node has to poll because an election triggers neither a key change nor a gossip change.
 	tokenKeyInterval = 250 * time.Millisecond
-	// formatInterval is how often a node checks whether the cluster has left store format 1, which triggers no change
-	// either.
-	formatInterval = 250 * time.Millisecond
 )
 
 // The quota of keysKind allows for one new API key per day for 25 years. Revoked keys are never deleted.
@@ -163,39 +160,14 @@ func (k *Keyring) follow() {
 				k.createTokenKey()
 			}
 		}
-		if !k.wait(interval) {
-			return
-		}
-	}
-}
-
-// wait returns true when the keys may have changed or the interval has passed, and false when the Keyring closes.
-func (k *Keyring) wait(interval time.Duration) bool {
-	k.mu.Lock()
-	legacy := k.ring.Legacy
-	k.mu.Unlock()
-	for timeout := time.After(interval); ; {
-		var poll <-chan time.Time
-		if legacy {
-			poll = time.After(formatInterval)
-		}
 		select {
 		case <-k.ctx.Done():
-			return false
+			return
 		case <-k.wake:
-			return true
-		case <-timeout:
-			return true
-		case <-poll:
-			if !k.legacy() {
-				return true
-			}
+		case <-time.After(interval):
 		}
 	}
 }
-
-// legacy reports whether the cluster still admits releases that cannot verify the seal of a token.
-func (k *Keyring) legacy() bool { return k.cfg.Store.Format() < 2 }
 
 func (k *Keyring) createTokenKey() {
 	_, err := store.Transact(k.ctx, k.cfg.Store, func(tx *store.Tx) (any, error) {
@@ -217,15 +189,11 @@ func (k *Keyring) apply() (set Set, agreed bool) {
 	c, nodes := *k.cfg.Config.Current(), k.cfg.Mesh.Members().Nodes
 	set = k.read()
 	k.cfg.Mesh.RevokeCredentials(set.revokedCredentials())
-	agreed, old := set.Agreed(c.Name, nodes)
+	agreed = set.Agreed(c.Name, nodes)
 	if agreed && set.Token != nil {
 		k.agreedOn = ID(set.Token.Secret)
 	}
-	if old {
-		k.agreedOn = ""
-	}
 	ring := set.Ring(c.APIKeys(), k.agreedOn, time.Now())
-	ring.Legacy = k.legacy()
 	if !reflect.DeepEqual(ring, k.ring) {
 		k.ring = ring
 		k.verifier.Use(ring)

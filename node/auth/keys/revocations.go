@@ -92,8 +92,8 @@ func (r *Revocations) Watch(fn func(*linkpb.Revocation)) { r.watchers = append(r
 // Revoke applies a revocation on all nodes. It never blocks.
 func (r *Revocations) Revoke(v auth.Revocation) { r.Add(encodeRevocation(v)) }
 
-// Add is like Revoke, but takes a revocation in wire form, such as one received from a node before v0.3.0. It ignores
-// revocations that are invalid, expired or already stored.
+// Add is like Revoke, but takes a revocation in wire form. It ignores revocations that are invalid, expired or already
+// stored.
 func (r *Revocations) Add(v *linkpb.Revocation) {
 	id, now, tokens := revocationID(v), r.cfg.Now(), decodeRevocation(v)
 	if _, stored := r.table.Get(id); stored || !tokens.Valid(now) {
@@ -148,14 +148,6 @@ func (r *Revocations) Get(room, identity string) (*linkpb.Revocation, bool) {
 		return nil, false
 	}
 	return encodeRevocation(v), true
-}
-
-// All returns the revocations that are in effect, one per room and identity.
-func (r *Revocations) All() (out []*linkpb.Revocation) {
-	for _, v := range r.merged.All(r.cfg.Now()) {
-		out = append(out, encodeRevocation(v))
-	}
-	return out
 }
 
 // Covers reports whether the token with these claims is revoked by a removal of its own participant.

@@ -46,7 +46,7 @@ func TestRevocationIsStoredOnce(t *testing.T) {
 		r.Add(&linkpb.Revocation{Room: "standup", Identity: "expired", IssuedUntilMs: 1, ExpiresUntilMs: 2})
 		r.Add(&linkpb.Revocation{Identity: "no room", ExpiresUntilMs: v.ExpiresUntilMs})
 		now := r.table.Entries()
-		if len(stored) != 1 || len(now) != 1 || now[0].Version != stored[0].Version || watched != 1 || len(r.All()) != 1 {
+		if len(stored) != 1 || len(now) != 1 || now[0].Version != stored[0].Version || watched != 1 || len(r.merged.All(time.Now())) != 1 {
 			t.Errorf("stored %v, then %v; %d watcher calls", stored, now, watched)
 		}
 		time.Sleep(auth.RecentAge + auth.Leeway + time.Second)

@@ -26,8 +26,7 @@ const (
 	Gossip = Prefix + "gossip"
 	Token  = Prefix + "token"
 	API    = Prefix + "api/"
-	// Revoked is followed by the ID of an enrolment credential. Its entry has no secret, so releases before v1.0.0 skip
-	// it.
+	// Revoked is followed by the ID of an enrolment credential. Its entry has no secret.
 	Revoked = Prefix + "credential/"
 )
 
@@ -94,17 +93,9 @@ func APIHash(id, secret string) string { return ID([]byte(id + "\x00" + secret))
 // GossipID returns the secret's ID as a number, for use in view.Node.GossipKey.
 func GossipID(secret []byte) uint32 { return binary.BigEndian.Uint32(hash(secret)) }
 
-// Agreed reports whether all running nodes hold the same keys as s. The result old is true if some nodes only know the
-// keys in their own configuration.
-func (s Set) Agreed(self string, nodes []view.Node) (agreed, old bool) {
-	agreed = true
-	for _, n := range nodes {
-		if n.Name != self && n.State != view.Left {
-			agreed = agreed && n.Keys == s.Digest
-			old = old || n.Keys == 0
-		}
-	}
-	return agreed, old
+// Agreed reports whether all running nodes hold the same keys as s.
+func (s Set) Agreed(self string, nodes []view.Node) bool {
+	return !slices.ContainsFunc(nodes, func(n view.Node) bool { return n.Name != self && n.State != view.Left && n.Keys != s.Digest })
 }
 
 // GossipKeys returns the gossip keyring, whose first key is used for encryption. using is the current keyring, which is
@@ -118,7 +109,7 @@ func (s Set) GossipKeys(configured, using [][]byte, self string, nodes []view.No
 		// Other nodes may not know the new key yet, in which case they learn it over the cluster port.
 		return keyring(key, append([][]byte{s.Gossip.Previous}, configured...))
 	}
-	if agreed, _ := s.Agreed(self, nodes); !agreed {
+	if !s.Agreed(self, nodes) {
 		if slices.ContainsFunc(using, func(k []byte) bool { return bytes.Equal(k, key) }) {
 			return using
 		}

@@ -37,6 +37,7 @@ const (
 // Journal is an open journal file. It is safe for concurrent use.
 type Journal struct {
 	path    string
+	format  string
 	db      *bbolt.DB     // owned by run, until it ends
 	wake    chan struct{} // capacity 1
 	closing chan struct{}
@@ -46,8 +47,7 @@ type Journal struct {
 
 	mu      sync.Mutex        // guards the fields below
 	changed map[string][]byte // a nil value deletes the record
-	format  string
-	stored  string // the format currently recorded in the file
+	stored  bool              // the file records its format
 }
 
 // Open opens or creates a journal file and passes each record to visit, which must copy any data that it retains. A new
@@ -64,7 +64,7 @@ func Open(path string, formats []string, visit func(key string, value []byte) er
 	err = db.View(func(tx *bbolt.Tx) error {
 		if meta := tx.Bucket(metaBucket); meta != nil {
 			j.format = string(meta.Get(formatKey))
-			j.stored = j.format
+			j.stored = true
 		}
 		if !slices.Contains(formats, j.format) {
 			return fmt.Errorf("it has format %s, which needs a newer release of maille", j.format)
@@ -77,7 +77,7 @@ func Open(path string, formats []string, visit func(key string, value []byte) er
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, errors.Join(err, db.Close()))
 	}
-	if j.stored != "" { // the previous process may have left deleted records
+	if j.stored { // the previous process may have left deleted records
 		j.hasDeleted = true
 		j.wake <- struct{}{}
 	}
@@ -87,33 +87,20 @@ func Open(path string, formats []string, visit func(key string, value []byte) er
 
 // Put stores a record. The caller must not modify value afterwards.
 func (j *Journal) Put(key string, value []byte) {
-	j.update(func() { j.changed[key] = value })
-}
-
-// Delete removes a record.
-func (j *Journal) Delete(key string) { j.Put(key, nil) }
-
-// Format returns the format of the file.
-func (j *Journal) Format() string {
 	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.format
-}
-
-// SetFormat changes the format of the file. The change reaches the disk no later than any subsequent write.
-func (j *Journal) SetFormat(format string) {
-	j.update(func() { j.format = format })
-}
-
-func (j *Journal) update(fn func()) {
-	j.mu.Lock()
-	fn()
+	j.changed[key] = value
 	j.mu.Unlock()
 	select {
 	case j.wake <- struct{}{}:
 	default:
 	}
 }
+
+// Delete removes a record.
+func (j *Journal) Delete(key string) { j.Put(key, nil) }
+
+// Format returns the format of the file.
+func (j *Journal) Format() string { return j.format }
 
 func (j *Journal) run() {
 	var retry, scrub <-chan time.Time
@@ -151,13 +138,13 @@ func (j *Journal) scrub() time.Duration {
 // write stores all changes in one transaction. If that fails, they stay queued.
 func (j *Journal) write() error {
 	j.mu.Lock()
-	changed, format, stored := j.changed, j.format, j.stored
+	changed, stored := j.changed, j.stored
 	j.changed = make(map[string][]byte)
 	j.mu.Unlock()
-	if len(changed) == 0 && format == stored {
+	if len(changed) == 0 && stored {
 		return nil
 	}
-	err := j.db.Update(func(tx *bbolt.Tx) error { return store(tx, format, changed) })
+	err := j.db.Update(func(tx *bbolt.Tx) error { return store(tx, j.format, changed) })
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if err != nil {
@@ -165,7 +152,7 @@ func (j *Journal) write() error {
 		j.changed = changed
 		return err
 	}
-	j.stored = format
+	j.stored = true
 	for _, value := range changed {
 		j.hasDeleted = j.hasDeleted || value == nil
 	}

@@ -1,14 +1,10 @@
-// Package legacy contains all the code that interoperates with releases using store format 1 and migrates their data. Once
-// upgrades from format 1 are no longer supported, delete it together with node/store/format1.go and proto/mesh/legacy.proto.
+// Package legacy imports a data directory of store format 1, in which Raft held no entries: every node kept all of them
+// in shared.db, together with the queued webhooks of all nodes.
 //
-// In format 1, Raft holds no entries. Every node keeps all of them in shared.db and floods each change to its peers. A
-// Bridge does the same for as long as the cluster uses that format, so that nodes before v0.3.0 see no difference and
-// any node can be rolled back. Once Raft switches to format 2, the Bridge imports shared.db and stops replicating.
+// Package placement moves such a cluster to format 2 as soon as it has a leader, and lists its members as importers.
+// Each then commits the entries that Raft lacks. A node that is not listed had been removed from the cluster, and
+// discards its file, which may hold entries that were deleted since.
 //
-//   - flood.go: Bridge.receive replicates entries.
-//   - heartbeat.go: Bridge.beat sends the recording heartbeats that nodes before v0.3.0 expect.
-//   - webhooks.go: Webhooks.mirror keeps queued webhooks in sync with the outbox.
-//   - revocations.go: Bridge.ShareRevocations exchanges revoked tokens.
-//   - migrate.go: Bridge.migrate imports the entries into Raft.
-//   - restore.go: Restore writes the entries of a snapshot to shared.db.
+// Load reads shared.db, and makes its entries readable before there is a quorum. An Importer commits them, moves the
+// queued webhooks to the outbox, and then empties the file.
 package legacy

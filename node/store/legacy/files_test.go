@@ -61,12 +61,12 @@ func TestReleasedFilesAreImported(t *testing.T) {
 				f.must(os.CopyFS(dir, archive))
 				written := f.readFormat1(filepath.Join(dir, "shared.db"))
 
-				paris, lyon := f.start("paris"), f.start("lyon")
+				paris := f.start("paris")
 				time.Sleep(5 * time.Second)
-				if n := len(lyon.bridge.List("webhook/")); n != 16 {
-					t.Errorf("a peer has %d queued webhooks, want 16", n)
+				if n := len(paris.events()); n != 16 {
+					t.Errorf("the outbox has %d queued webhooks, want 16", n)
 				}
-				f.switchFormat("paris", "lyon")
+				f.switchFormat("paris")
 				time.Sleep(5 * time.Second)
 
 				for key, part := range want {
