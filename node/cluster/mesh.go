@@ -100,6 +100,7 @@ type Mesh struct {
 	onMembers     []func()
 	stalled       stalledPeers
 	interruptedAt sync.Map // Evidence.InterruptedAt, by peer
+	lastAddrs     sync.Map // the last known address of each Raft server's cluster port, by name
 	admission     admission
 	ctx           context.Context // canceled by Close
 	cancel        context.CancelFunc
@@ -160,7 +161,7 @@ func (m *Mesh) newPlacement() (*placement.Service, error) {
 		BootstrapExpect: m.cfg.Config.BootstrapExpect, Regions: m.cfg.Config.AllowedRegions,
 		Rooms:       func() []*meshpb.RoomReport { return m.Rooms.Reports() },
 		Provisional: func() []*meshpb.Room { return m.Rooms.Provisional() },
-		Forward:     placement.GRPC(func(node string) (grpc.ClientConnInterface, error) { return m.Conn(node) }),
+		Forward:     placement.GRPC(m.placementConn),
 		Peer: func(ctx context.Context) string {
 			name, _ := rpc.PeerFrom(ctx)
 			return name
@@ -187,6 +188,7 @@ func (m *Mesh) Start(keys GossipKeys) error {
 	self := m.self
 	self.Keys, self.GossipKey, self.LargeStore = keys.Digest, keys.ID, true
 	remembered := RememberedPeers(c.DataDir)
+	m.recallAddrs(remembered)
 	g, err := gossip.Start(gossip.Config{
 		Self: self, Cluster: c.Cluster, Net: m.cfg.Net, BindAddr: c.BindAddr(c.Ports.Gossip),
 		Advertise: net.JoinHostPort(m.cfg.Address.String(), strconv.Itoa(c.Ports.Gossip)), Seeds: c.Seeds, Remembered: remembered,

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"net"
 	"time"
 
 	"maille/mesh/view"
@@ -64,12 +63,4 @@ func (m *Mesh) applied(cmd *meshpb.Command) {
 	if m.isStarted() {
 		m.Rooms.Applied(cmd)
 	}
-}
-
-func (m *Mesh) dialRaft(ctx context.Context, node string) (net.Conn, error) {
-	addr, err := m.ClusterAddr(node)
-	if err != nil {
-		return nil, err
-	}
-	return m.pool.DialRaft(ctx, node, addr)
 }

@@ -59,6 +59,7 @@ func (m *Mesh) membersChanged(v view.Snapshot) {
 	if !m.awaitStart() {
 		return
 	}
+	m.noteAddrs(v)
 	for _, fn := range m.onMembers {
 		fn()
 	}

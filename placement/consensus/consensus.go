@@ -258,6 +258,7 @@ func (c *Consensus) abandonRaft(why error) {
 // shutDownRaft shuts Raft down in the background. raftDown is closed when that is done.
 func (c *Consensus) shutDownRaft() {
 	c.layer.setIsolated(true)
+	c.layer.cancel() // Raft waits for its dials, which take seconds if a server's machine is off
 	fault.Critical(nil, func() {
 		defer close(c.raftDown)
 		c.raft.Shutdown().Error()
