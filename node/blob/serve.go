@@ -36,8 +36,10 @@ func serve[Q request, R proto.Message](s *Service, m cluster.Method[Q, R], answe
 	m.Serve(s.deps.Cluster, func(ctx context.Context, _ cluster.Scope, q Q) (none R, _ error) {
 		space := s.spaces[q.GetSet().GetKind()]
 		switch {
-		case space == nil || s.ctx.Err() != nil:
+		case space == nil:
 			return none, cluster.ErrAbsent
+		case s.ctx.Err() != nil: // ErrAbsent would tell a survey that this node has no objects
+			return none, status.Error(codes.Unavailable, "the node is stopping")
 		case !validName(q.GetSet().Owner):
 			return none, errInvalid
 		}
