@@ -55,7 +55,7 @@ func (s *Service) backlogs(yield func(noun string, b Backlog) bool) {
 	}
 }
 
-func (s *Service) alone() bool { return len(s.nodesIn(nil)) == 0 }
+func (s *Service) alone() bool { return len(s.NodesIn(nil)) == 0 }
 
 // Backlog describes all that would be lost with this node's disk.
 func (s *Service) Backlog() (sum Backlog) {

@@ -203,7 +203,7 @@ func (s *Space) sendBatch(ctx context.Context, set *set, to remote) error {
 			var c change
 			s.locked(func() { c = set.pending[names[i]] })
 			started := time.Now()
-			if err := to.sendFile(ctx, names[i], c.latest); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			if err := to.sendFile(ctx, names[i], c); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
 			s.locked(func() {

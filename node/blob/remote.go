@@ -98,12 +98,15 @@ func (r remote) eachSegment(ctx context.Context, first, end int64, fn func(ctx c
 }
 
 // sendFile sends one of this node's objects. It returns fs.ErrNotExist if that has been deleted.
-func (r remote) sendFile(ctx context.Context, name string, latest bool) error {
+func (r remote) sendFile(ctx context.Context, name string, c change) error {
 	data, err := os.ReadFile(r.space.disk.path(r.set.Owner, name)) // an open file cannot be replaced on Windows
 	if err != nil {
 		return err
 	}
-	return r.send(ctx, name, data, latest)
+	if err = r.send(ctx, name, data, c.latest); err == nil && r.space.kind.OnSent != nil {
+		r.space.kind.OnSent(Object{name, int64(len(data))}, c.number == 0)
+	}
+	return err
 }
 
 func (r remote) send(ctx context.Context, name string, data []byte, latest bool) error {

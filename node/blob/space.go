@@ -27,6 +27,9 @@ type Kind struct {
 	Durable bool
 	// Relayed lets a node outside an owner's regions read and write objects for its callers. It stores none.
 	Relayed bool
+	// Monotonic lets any node write an object, because each version starts with the earlier ones. A version then never
+	// replaces one that is at least as long.
+	Monotonic bool
 	// Policy must be quick. It may read the Space, and is called concurrently.
 	Policy func(owner string) Policy
 	// Admit returns an error if this node has no space for an object, whether its own or a copy. It may be nil, and may
@@ -34,6 +37,9 @@ type Kind struct {
 	Admit func(owner, name string, size int64) error
 	// OnCopy is called after an object has arrived from another node. It may be nil, and must be quick.
 	OnCopy func(owner, name string)
+	// OnSent is called after the partner has taken an object. repair is true if a comparison has found it missing. It
+	// may be nil, and must be quick.
+	OnSent func(o Object, repair bool)
 }
 
 // Action is what a node does with the objects of an owner.
@@ -135,7 +141,7 @@ func (s *Space) admit(owner, name string, size int64) error {
 
 // install turns a transfer into an object, and reports whether that is new. from is empty for this node's own.
 func (s *Space) install(owner, name, transfer, from string, latest bool) (installed bool, err error) {
-	if installed, err = s.disk.install(owner, name, transfer, latest); !installed {
+	if installed, err = s.disk.install(owner, name, transfer, latest && !s.kind.Monotonic); !installed {
 		return false, err
 	}
 	s.mu.Lock()

@@ -41,8 +41,8 @@ type held struct {
 	size int64
 }
 
-// nodesIn returns the other nodes in some regions. Raft still lists a partitioned node that gossip has dropped.
-func (s *Service) nodesIn(regions []string) []string {
+// NodesIn returns the other nodes in some regions. Raft still lists a partitioned node that gossip has dropped.
+func (s *Service) NodesIn(regions []string) []string {
 	known := make(map[string]string)
 	for n := range s.deps.Raft.State().Nodes() {
 		if n.State != meshpb.NodeState_NODE_STATE_LEFT {
@@ -60,7 +60,7 @@ func (s *Service) nodesIn(regions []string) []string {
 // this node's disk does.
 func (s *Space) Survey(ctx context.Context, owner, prefix string, regions []string) (*Listing, error) {
 	l := &Listing{space: s, owner: owner, regions: regions, copies: make(map[string][]held)}
-	c, nodes := s.service.deps.Cluster, s.service.nodesIn(regions)
+	c, nodes := s.service.deps.Cluster, s.service.NodesIn(regions)
 	own, err := s.List(owner, prefix)
 	if err != nil {
 		return nil, err
