@@ -44,7 +44,11 @@ type held struct {
 // NodesIn returns the other nodes in some regions. Raft still lists a partitioned node that gossip has dropped.
 func (s *Service) NodesIn(regions []string) []string {
 	known := make(map[string]string)
-	for n := range s.deps.Raft.State().Nodes() {
+	st := s.deps.Raft.State()
+	if !s.deps.Store.Replayed() { // until a restarted node has a quorum, only its disk says that it is not alone
+		st = s.deps.Store.Snapshot()
+	}
+	for n := range st.Nodes() {
 		if n.State != meshpb.NodeState_NODE_STATE_LEFT {
 			known[n.Name] = n.Region
 		}
