@@ -98,6 +98,7 @@ func (b *builder) build() (*Node, error) {
 		Regions: pageRegions(b.mesh), AutoCreates: b.rooms.AutoCreates, Fits: b.rooms.Fits,
 		Transcriber: b.transcriber, Files: b.files, Audit: auditLog.Called,
 		Recordings: recorder.List, CheckPauses: recorder.CheckPauses, History: b.history, CatchUp: b.mesh.CatchUp,
+		Blobs: b.blobs, Roster: b.roster,
 	})
 	b.keep(b.meetings)
 	phone.UseMeetings(b.meetings.Phones())
@@ -176,6 +177,16 @@ func add[F feature.Feature](b *builder, build func(feature.Deps) (F, error)) (f 
 		b.keep(f)
 	}
 	return f
+}
+
+// roster implements meet.Options.Roster.
+func (b *builder) roster(name string) []*livekit.ParticipantInfo {
+	r := b.rooms.Find(name)
+	if r == nil {
+		return nil
+	}
+	list, _ := r.API.ListParticipants(context.Background(), nil) // an incomplete list still has this node's
+	return list.GetParticipants()
 }
 
 // spareBandwidth implements blob.Spare.

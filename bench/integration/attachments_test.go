@@ -111,12 +111,12 @@ func (v *visitor) via(node string) *visitor {
 	return &moved
 }
 
-// holders checks which nodes have any attachment on their disks.
+// holders checks which nodes have blocks of any attachment on their disks.
 func (c *Cluster) holders(want ...string) {
 	c.t.Helper()
 	var got []string
 	for _, name := range slices.Sorted(maps.Keys(c.Nodes)) {
-		files, err := filepath.Glob(filepath.Join(c.Nodes[name].options.Config.DataDir, "attachments", "*"))
+		files, err := filepath.Glob(filepath.Join(c.Nodes[name].options.Config.DataDir, "attachments", "blocks", "*"))
 		check(c.t, err)
 		if len(files) > 0 {
 			got = append(got, name)
@@ -127,9 +127,14 @@ func (c *Cluster) holders(want ...string) {
 	}
 }
 
-// startWithAttachments makes lyon the nearest node of paris, and so the holder of its second copies.
+// startWithAttachments puts lyon into the region of paris, which makes it the holder of its second copies.
 func startWithAttachments(t *testing.T, seed uint64, change func(*config.Config)) (*Cluster, *adminpb.Meeting) {
-	c := StartWith(t, seed, 20*time.Millisecond, change, "paris", "lyon", "brest")
+	c := StartWith(t, seed, 20*time.Millisecond, func(cfg *config.Config) {
+		if cfg.Name == "lyon" {
+			cfg.Region = "paris"
+		}
+		change(cfg)
+	}, "paris", "lyon", "brest")
 	c.Net.Path("paris", "lyon", sim.Path{Delay: 5 * time.Millisecond})
 	return c, c.createMeeting("paris", "link")
 }
@@ -152,8 +157,8 @@ func TestAttachmentsReachOnlyMembers(t *testing.T) {
 		ann.uploads("", attachment{a.route, make([]byte, 100)}, 0, 100) // a repetition changes nothing
 		ann.uploads("invalid", attachment{a.route, make([]byte, 1_000_017)}, 1_000_000, 1_000_017)
 		ann.uploads("attachment_gone", a, 600_000, 700_000)
-		ann.via("brest").uploads("", a, 300_000, len(a.content))
 		c.holders("lyon", "paris")
+		ann.via("brest").uploads("", a, 300_000, len(a.content))
 		for _, v := range []*visitor{host, bob, eve} {
 			v.downloads("", a)
 		}
@@ -253,7 +258,7 @@ func TestAttachmentDeletionReachesAPartitionedHolder(t *testing.T) {
 		c, m := startWithAttachments(t, 11903, func(cfg *config.Config) {
 			allowAttachments(cfg)
 			if cfg.Name == "lyon" {
-				cfg.Meetings.ChatFileMB = 0 // it refuses copies with cluster.ErrAbsent, like a node of v1.3.0
+				cfg.Meetings.ChatFileMB = 0 // it refuses copies
 			}
 		})
 		bob := c.visit("brest", "Bob", m.HostLink).enters("host")
@@ -284,16 +289,21 @@ func TestAttachmentIsUnavailableOrGone(t *testing.T) {
 		time.Sleep(40 * time.Second) // gossip drops them
 		bob.downloads("unavailable", a)
 
-		leftover := filepath.Join(c.Nodes["paris"].options.Config.DataDir, "attachments", "LEFTOVER")
-		c.Stop(c.Nodes["paris"])
-		c.Stop(c.Nodes["lyon"])
-		c.holders()
-		check(t, os.MkdirAll(leftover, 0o700)) // as after a crash
+		// A node of v1.4.0 that was killed leaves its files directly in the directory.
+		leftover := filepath.Join(c.Nodes["paris"].options.Config.DataDir, "attachments", strings.Repeat("A", 26))
+		for _, name := range []string{"paris", "lyon"} {
+			c.Stop(c.Nodes[name])
+			c.loseChat(name)
+		}
+		check(t, os.MkdirAll(filepath.Dir(leftover), 0o700))
+		check(t, os.WriteFile(leftover, a.content, 0o600))
 		for _, name := range []string{"paris", "lyon"} {
 			c.Net.Rejoin("node-" + name)
 			c.Restart(c.Nodes[name])
 		}
-		c.holders()
+		if _, err := os.Stat(leftover); err == nil {
+			t.Error("a file of v1.4.0 remains")
+		}
 		c.ready(3)
 		bob.downloads("attachment_gone", a)
 	})
@@ -303,7 +313,7 @@ func TestAttachmentsStayInTheirRegions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, m := startWithAttachments(t, 11905, func(cfg *config.Config) {
 			allowAttachments(cfg)
-			cfg.RoomRegions = config.RoomRegions{"meeting-*": {"brest", "paris"}}
+			cfg.Region, cfg.RoomRegions = cfg.Name, config.RoomRegions{"meeting-*": {"brest", "paris"}}
 		})
 		host := c.visit("paris", "Host", m.HostLink).enters("host")
 		a := host.via("lyon").attach(500_000)
@@ -312,7 +322,9 @@ func TestAttachmentsStayInTheirRegions(t *testing.T) {
 		c.Stop(c.Nodes["brest"])
 		time.Sleep(attachmentRepair)
 		host.via("lyon").downloads("", a)
-		c.holders("paris")
+		if files := c.chatFiles("lyon"); len(files) > 0 {
+			t.Errorf("a node outside the regions stores %q", files)
+		}
 	})
 }
 
@@ -338,7 +350,7 @@ func TestAttachmentLimits(t *testing.T) {
 		other := c.visit("paris", "Other", c.createMeeting("paris", "link").HostLink).enters("host")
 		kept := other.attach(1000)
 
-		time.Sleep(5*time.Minute + attachmentExpiry) // the abandoned uploads expire
+		time.Sleep(5*time.Minute + 2*attachmentExpiry) // the abandoned uploads expire
 		a := late.attach(1000)
 		other.downloads("", kept)
 
@@ -398,6 +410,34 @@ func TestAttachmentsEndWithTheMeeting(t *testing.T) {
 		host.expect("", "DELETE ", nil)
 		time.Sleep(attachmentExpiry)
 		c.holders()
+	})
+}
+
+// The number of a file's objects does not depend on its chunks, on whichever nodes they arrive.
+func TestAttachmentInSmallChunks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, m := startWithAttachments(t, 11913, func(cfg *config.Config) {
+			allowAttachments(cfg)
+			cfg.Region, cfg.RoomRegions = cfg.Name, config.RoomRegions{"meeting-*": {"lyon", "paris"}}
+		})
+		host := c.visit("paris", "Host", m.HostLink).enters("host")
+		pages, random := []*visitor{host, host.via("lyon"), host.via("brest")}, rand.New(rand.NewPCG(1, 2))
+		a := host.reserve(70_000)
+		for offset := 0; offset < len(a.content); {
+			end := min(offset+1+random.IntN(4000), len(a.content))
+			pages[random.IntN(3)].uploads("", a, offset, end)
+			offset = end
+		}
+		pages[2].uploads("", a, 0, 10) // a request that has arrived late
+		for _, v := range pages {
+			v.downloads("", a)
+		}
+		for _, node := range []string{"paris", "lyon"} {
+			blocks, _ := filepath.Glob(filepath.Join(c.Nodes[node].options.Config.DataDir, "attachments", "blocks", "*", "0*"))
+			if first, err := os.ReadFile(blocks[0]); len(blocks) != 3 || !bytes.Equal(first, a.content[:32<<10]) {
+				t.Errorf("%s has %d blocks, and %d bytes in the first: %v", node, len(blocks), len(first), err)
+			}
+		}
 	})
 }
 

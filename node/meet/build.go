@@ -102,9 +102,13 @@ func (s *Service) buildActivities(rooms webapi.Rooms) {
 // buildCall builds what every meeting uses. It needs the activities.
 func (s *Service) buildCall(rooms webapi.Rooms) {
 	d := &s.deps
-	s.chat = chat.New(s.api, rooms, chat.Options{Config: &d.Config, Cluster: d.Cluster, Raft: d.Raft, Store: d.Store})
+	s.chat = chat.New(s.api, rooms, chat.Options{
+		Config: &d.Config, Log: d.Log, Faults: d.Faults, Cluster: d.Cluster, Raft: d.Raft, Store: d.Store,
+		Blobs: s.opts.Blobs, Roster: s.opts.Roster,
+	})
 	s.attachments = attachments.New(s.api, attachments.Options{
-		Config: &d.Config, Log: d.Log, Faults: d.Faults, Cluster: d.Cluster, Raft: d.Raft,
+		Config: &d.Config, Log: d.Log, Faults: d.Faults, Cluster: d.Cluster, Raft: d.Raft, Store: d.Store,
+		Blobs: s.opts.Blobs,
 	})
 	s.controls = controls.New(s.api, controls.Options{
 		Log: d.Log, Faults: d.Faults, Node: d.Cluster.Self(), Quorum: d.Raft.Quorum, Rooms: rooms,

@@ -82,6 +82,7 @@ func start(t *testing.T, node *clustertest.Node, cfg config.Config) *fixture {
 		CatchUp: func(context.Context) bool { return true }, AutoCreates: func(string) bool { return true }, Audit: func(api.Call) {}, Files: stored,
 		Recordings:  func(*livekit.ListEgressRequest) *livekit.ListEgressResponse { return nil },
 		CheckPauses: func(func(string) bool) []string { return nil },
+		Blobs:       blob.New(d, nil), Roster: func(string) []*livekit.ParticipantInfo { return nil },
 	})
 	s.api.User = func(r *http.Request) *signin.User {
 		if cookie, err := r.Cookie("user"); err == nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"maille/node/api"
+	"maille/node/blob"
 	"maille/node/config"
 	"maille/node/feature"
 	"maille/node/files"
@@ -45,6 +46,9 @@ type Options struct {
 	Transcriber *transcribe.Service
 	Files       *files.Service
 	History     *sessions.Service
+	Blobs       *blob.Service
+	// Roster returns the participants of a room that is open on this node, or none.
+	Roster func(room string) []*livekit.ParticipantInfo
 	// Recordings is like ListEgress. It reads only memory, so pages may poll it.
 	Recordings func(*livekit.ListEgressRequest) *livekit.ListEgressResponse
 	// CheckPauses is egress.Service.CheckPauses.
@@ -123,10 +127,12 @@ func (s *Service) Describe(room string, started time.Time) document.Meeting {
 func (s *Service) Start() {
 	s.deps.Faults.Loop(s.ctx, &s.wg, "meeting controls", func() { s.controls.Enforce(s.ctx, &s.wg) })
 	s.polls.Start(s.ctx, &s.wg)
+	s.deps.Faults.Loop(s.ctx, &s.wg, "chat archive", func() { s.chat.Save(s.ctx) })
+	s.deps.Faults.Loop(s.ctx, &s.wg, "chat restore", func() { s.chat.Restore(s.ctx) })
 	s.repeat("chat expiry", chat.SweepInterval, func(time.Time) { s.chat.Sweep() })
 	s.repeat("attachment expiry", attachments.SweepInterval, func(time.Time) { s.attachments.Sweep() })
-	s.repeat("attachment repair", attachments.RepairInterval, func(time.Time) { s.attachments.Repair(s.ctx) })
 	s.repeat("deferred users", users.RetryInterval, func(time.Time) { s.users.Retry(s.ctx, s.opts.CatchUp, s.api.Checker.SignIn.Ended) })
+	s.repeat("attachment records", attachments.SyncInterval, func(time.Time) { s.attachments.Sync(s.ctx) })
 	s.repeat("meeting expiry", directory.PurgeInterval, s.purge)
 	s.repeat("meeting usage", monthly.FlushInterval, func(time.Time) {
 		_ = s.usage.Flush() // maille status reports a full quota
@@ -152,6 +158,5 @@ func (s *Service) repeat(name string, interval time.Duration, fn func(now time.T
 func (s *Service) Close() error {
 	s.cancel()
 	s.wg.Wait()
-	s.attachments.Erase()
 	return s.usage.Flush()
 }

@@ -3,10 +3,12 @@ package attachments
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strconv"
+	"time"
 
 	"maille/node/meet/webapi"
-	meetpb "maille/proto/meet"
+	"maille/node/util/pause"
 )
 
 // A node's downloads share a rate, so that a file for a large audience leaves the node's network to the media.
@@ -46,71 +48,42 @@ func (s *Service) download(c *webapi.Call) (any, error) {
 
 // read waits for the node's rate before the chunk takes memory. Other meetings share that rate, so only bytes that exist
 // and are delivered count against it.
-func (s *Service) read(c *webapi.Call, offset, length int64) (data []byte, err error) {
-	paid := 0
-	pay := func(a *meetpb.Attachment) (err error) {
-		if offset >= a.Size {
-			return webapi.Invalid("the offset is beyond the file's %d bytes", a.Size)
-		}
-		if n := int(min(length, a.Size-offset)); paid == 0 {
-			if err = pace(c.Ctx, &s.downloads, n); err == nil {
-				paid = n
-			}
-		}
-		return err
-	}
-	if a := s.disk.get(c.Meeting.Id, c.R.PathValue("item")); a != nil && a.Round == c.Meeting.Round && !a.Deleted {
-		if err := pay(a); err != nil {
-			return nil, err
-		}
-		if data, err := s.disk.read(a.Meeting, a.Id, offset, length); err == nil {
-			return data, nil
-		}
-	}
-	err = s.withHolders(c, offset+length, func(a *meetpb.Attachment, holders []holder) (err error) {
-		if err = pay(a); err == nil {
-			data, err = s.fetchAndKeep(c.Ctx, a, holders, offset, min(offset+length, a.Size))
-		}
-		return err
-	})
+func (s *Service) read(c *webapi.Call, offset, length int64) ([]byte, error) {
+	f, err := s.find(c)
 	if err != nil {
-		s.downloads.Cancel(paid)
-	}
-	return data, err
-}
-
-// fetchAndKeep adds a chunk to this node's copy if it continues that copy. Concurrent readers wait, and find it there.
-func (s *Service) fetchAndKeep(
-	ctx context.Context, a *meetpb.Attachment, holders []holder, offset, end int64,
-) ([]byte, error) {
-	if offset == 0 {
-		_, _ = s.reserve(a) // without a copy, each reader's chunks cross the link
-	}
-	r, _, err := s.disk.use(a.Meeting, a.Id, offset)
-	if err != nil {
-		return s.fetch(ctx, a, holders, offset, end)
-	}
-	if err := acquire(ctx, r.filling); err != nil {
 		return nil, err
 	}
-	defer func() { <-r.filling }()
-	if data, err := s.disk.read(a.Meeting, a.Id, offset, end-offset); err == nil {
-		return data, nil
+	if offset >= f.Size {
+		return nil, webapi.Invalid("the offset is beyond the file's %d bytes", f.Size)
 	}
-	data, err := s.fetch(ctx, a, holders, offset, end)
-	if err == nil {
-		_ = s.asNoSpace(s.disk.write(a.Meeting, a.Id, offset, data)) // the reader does not need the copy
+	n := int(min(length, f.Size-offset))
+	if !pause.For(c.Ctx, s.downloads.Reserve(n, time.Now())) {
+		s.downloads.Cancel(n)
+		return nil, c.Ctx.Err()
 	}
-	return data, err
+	data := make([]byte, n)
+	if err := s.fill(c.Ctx, f, offset, data); err != nil {
+		s.downloads.Cancel(n)
+		return nil, err
+	}
+	return data, nil
 }
 
-func (s *Service) fetch(
-	ctx context.Context, a *meetpb.Attachment, holders []holder, offset, end int64,
-) ([]byte, error) {
-	for _, h := range holders {
-		if data, err := s.peers.read(ctx, h.node, a, offset, end); err == nil {
-			return data, nil
-		}
+// fill reads a part of a file. While one reader fetches blocks, the others wait, and then find them on this node.
+func (s *Service) fill(ctx context.Context, f file, offset int64, data []byte) error {
+	missing := slices.DeleteFunc(spansOf(offset, data), func(p span) bool { return p.fillFrom(s.ownBlock(f, p.block)) })
+	if len(missing) == 0 {
+		return nil
 	}
-	return nil, errNoHolder
+	if s.mayStore(f.Attachment) && s.index.reserve(f.Attachment, time.Now()) == nil {
+		if err := acquire(ctx, f.filling); err != nil {
+			return err
+		}
+		defer func() { <-f.filling }()
+	}
+	return s.eachSpan(missing, func(p span) error {
+		block, err := s.block(ctx, f, p.block, p.end(), p.start > 0)
+		p.fillFrom(block)
+		return err
+	})
 }

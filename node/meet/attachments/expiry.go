@@ -1,7 +1,9 @@
 package attachments
 
 import (
+	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"maille/node/meet/credentials"
@@ -11,8 +13,10 @@ import (
 const (
 	// SweepInterval is how often each node must call Sweep.
 	SweepInterval = 5 * time.Second
-	// idleTimeout ends a partial copy that nobody writes or reads. It is much longer than a failover.
+	// idleTimeout ends an upload that does not advance. It is much longer than a failover.
 	idleTimeout = 5 * time.Minute
+	// orphanTimeout is how long blocks may lack a record on any node. It is much longer than the request that writes both.
+	orphanTimeout = time.Minute
 	// ageLimit is that of chat messages. It also applies on a node that never learns that the meeting is over.
 	ageLimit = credentials.PassLife
 )
@@ -26,19 +30,23 @@ type meetingState struct {
 
 // outlived reports whether the meeting in which a file was sent is over. A node that was partitioned can find the next
 // meeting running under the same link, but its rooms have other SIDs.
-func (m meetingState) outlived(a *meetpb.Attachment) bool {
+func (m meetingState) outlived(f file) bool {
 	switch {
-	case m.meeting == nil || m.meeting.Round > a.Round:
+	case m.meeting == nil || m.meeting.Round > f.Round:
 		return true
-	case len(a.Rooms) == 0: // Raft records a room that has opened without a quorum late
+	case len(f.rooms) == 0: // Raft records a room that has opened without a quorum late
 		return m.quorum && len(m.rooms) == 0
 	}
-	return !slices.ContainsFunc(a.Rooms, func(sid string) bool { return slices.Contains(m.rooms, sid) })
+	return !slices.ContainsFunc(f.rooms, func(sid string) bool { return slices.Contains(m.rooms, sid) })
 }
 
-// expired takes the time since the copy was last used, and the cluster's time.
-func expired(a *meetpb.Attachment, idle time.Duration, now time.Time) bool {
-	return now.Sub(time.UnixMilli(a.CreatedMs)) > ageLimit || !a.Deleted && a.Stored < a.Size && idle > idleTimeout
+// expired takes the cluster's time.
+func expired(a *meetpb.Attachment, now time.Time) bool {
+	return now.Sub(time.UnixMilli(a.CreatedMs)) > ageLimit
+}
+
+func (s *Service) stateOf(meeting string) meetingState {
+	return meetingState{s.api.Directory.Get(meeting), s.openRooms(meeting), s.opts.Raft.Quorum()}
 }
 
 func (s *Service) openRooms(meeting string) (sids []string) {
@@ -50,21 +58,56 @@ func (s *Service) openRooms(meeting string) (sids []string) {
 	return sids
 }
 
-// Sweep deletes the copies that have expired, or whose meeting is over. It must find a meeting over twice, because
-// this node may be behind the one that has sent the file. Calls must not be concurrent.
+// Sweep deletes the copies that have expired, or whose meeting is over. It must find a meeting over twice, because the
+// leader may be behind the node that has sent the file. Calls must not be concurrent.
 func (s *Service) Sweep() {
-	s.surveys.forget()
-	lapsed, now := make(map[string]bool), s.api.Now()
-	for _, id := range s.disk.meetingIDs() {
-		m := meetingState{s.api.Directory.Get(id), s.openRooms(id), s.opts.Raft.Quorum()}
-		s.logFailure(s.disk.drop(id, func(r *replica) bool {
-			if m.outlived(r.Attachment) {
-				lapsed[r.Id] = true
-			} else {
-				r.Rooms = m.rooms
+	s.recent.clear()
+	s.scan()
+	// To a node that is still applying the log, as after a restart, any meeting can look over.
+	current := sync.OnceValue(func() bool { return s.api.CaughtUp() && s.opts.Store.Replayed() })
+	for _, meeting := range s.index.meetingIDs() {
+		m, files := s.stateOf(meeting), s.index.list(meeting)
+		certain := slices.ContainsFunc(files, m.outlived) && current()
+		if certain {
+			m = s.stateOf(meeting)
+		}
+		for _, f := range files {
+			lapsed := m.outlived(f) && (certain || m.meeting.GetRound() > f.Round)
+			if lapsed && f.lapsed || expired(f.Attachment, s.api.Now()) {
+				s.drop(f.Attachment)
+				continue
 			}
-			return lapsed[r.Id] && s.lapsed[r.Id] || expired(r.Attachment, time.Since(r.used), now)
-		}))
+			s.index.update(f.Attachment, func(f *file) {
+				if f.lapsed = lapsed; !m.outlived(*f) {
+					f.follow(m.rooms)
+				}
+			})
+		}
 	}
-	s.lapsed = lapsed
+	s.index.forgetIdle(time.Now())
+}
+
+// drop removes all that this node has of a file. The next scan finds what a failure has left.
+func (s *Service) drop(a *meetpb.Attachment) {
+	s.index.remove(a)
+	s.noteFailure(s.blocks.Remove(ownerOf(a)))
+	s.removeRecords(a.Meeting, a.Id, a.Id+deletedSuffix)
+}
+
+// checkUpload deletes a file whose upload has not advanced since the last check, which frees its quota. Each block is
+// on two nodes, so one may be lost.
+func (s *Service) checkUpload(ctx context.Context, f file) {
+	if f.written == f.Size {
+		return
+	}
+	l, err := s.blocks.Survey(ctx, ownerOf(f.Attachment), "", s.regionsOf(f.Attachment))
+	if s.noteFailure(err) {
+		return
+	}
+	uploaded := sizeOf(l.Objects)
+	stalled := !f.checked.IsZero() && uploaded == f.uploaded && uploaded < f.Size
+	if stalled && len(l.Silent) <= 1 && s.api.Awaited(l.Silent) == 0 && s.delete(ctx, f) == nil {
+		return
+	}
+	s.index.update(f.Attachment, func(f *file) { f.checked, f.uploaded = time.Now(), uploaded })
 }

@@ -24,26 +24,16 @@ func TestOutlived(t *testing.T) {
 		"recorded late":           {nil, meetingState{m, first, true}, false},
 		"never recorded":          {nil, meetingState{m, nil, true}, true},
 	} {
-		if got := tt.now.outlived(&meetpb.Attachment{Round: 1, Rooms: tt.sentIn}); got != tt.want {
+		if got := tt.now.outlived(file{Attachment: &meetpb.Attachment{Round: 1}, rooms: tt.sentIn}); got != tt.want {
 			t.Errorf("%s: outlived is %v", name, got)
 		}
 	}
 }
 
 func TestExpired(t *testing.T) {
-	for name, tt := range map[string]struct {
-		a         *meetpb.Attachment
-		idle, age time.Duration
-		want      bool
-	}{
-		"complete":  {&meetpb.Attachment{Size: 2, Stored: 2}, time.Hour, 12 * time.Hour, false},
-		"too old":   {&meetpb.Attachment{Size: 2, Stored: 2}, 0, 12*time.Hour + 1, true},
-		"slow":      {&meetpb.Attachment{Size: 2, Stored: 1}, 5 * time.Minute, time.Hour, false},
-		"abandoned": {&meetpb.Attachment{Size: 2, Stored: 1}, 5*time.Minute + 1, time.Hour, true},
-		"deleted":   {&meetpb.Attachment{Size: 2, Deleted: true}, time.Hour, time.Hour, false},
-	} {
-		if got := expired(tt.a, tt.idle, time.UnixMilli(0).Add(tt.age)); got != tt.want {
-			t.Errorf("%s: expired is %v", name, got)
+	for age, want := range map[time.Duration]bool{12 * time.Hour: false, 12*time.Hour + 1: true} {
+		if got := expired(new(meetpb.Attachment), time.UnixMilli(0).Add(age)); got != want {
+			t.Errorf("after %v, expired is %v", age, got)
 		}
 	}
 }

@@ -13,7 +13,7 @@ const (
 	// The guests at one address may be one person, so they leave half of the meeting's quota to the others.
 	sourceSizeLimit = meetingSizeLimit / 2
 	sourceFileLimit = meetingFileLimit / 2
-	// meetingFileLimit keeps the answer to a survey below 100 kB.
+	// meetingFileLimit keeps the answer to a survey below 50 kB.
 	meetingSizeLimit = 1_000_000_000
 	meetingFileLimit = 500
 	// A node holds at least ten meetings that are at their limits. Its records then take about 20 MB of memory.
@@ -39,7 +39,8 @@ func fitsMeeting(a *meetpb.Attachment, others []*meetpb.Attachment, limit int64)
 		}
 		return size <= sizeLimit && files <= fileLimit
 	}
-	return fits(uploaderSizeLimit, uploaderFileLimit, func(b *meetpb.Attachment) bool { return b.Uploader == a.Uploader }) &&
+	sameUploader := func(b *meetpb.Attachment) bool { return a.Uploader != "" && b.Uploader == a.Uploader }
+	return fits(uploaderSizeLimit, uploaderFileLimit, sameUploader) &&
 		fits(sourceSizeLimit, sourceFileLimit, func(b *meetpb.Attachment) bool { return a.Source != "" && b.Source == a.Source }) &&
 		fits(limit, meetingFileLimit, func(*meetpb.Attachment) bool { return true })
 }

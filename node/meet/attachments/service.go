@@ -1,11 +1,12 @@
 // Package attachments stores the files of a meeting's chat while the meeting runs. The page encrypts each file, and
 // sends its ID and its key in a chat message, so nodes hold only ciphertext and only the message's readers can ask.
 //
-// There is no index, so nothing needs a quorum or reaches a snapshot. A node keeps its copies on its disk (disk.go),
-// within quotas (quota.go), and finds the others by asking all nodes (survey.go). Each chunk of an upload goes to two
-// nodes (upload.go). A node that serves a download keeps what it fetches, so that a file crosses a link once for all of
-// that node's readers (download.go). Transfers between nodes are paced (peers.go). Each node replaces lost copies
-// (repair.go), and decides alone when to delete its own (expiry.go).
+// Package blob keeps the copies, so nothing needs a quorum or reaches a snapshot. A file has a small record, which
+// belongs to its meeting (records.go), and blocks, which belong to the file (blocks.go). A node lists the files that it
+// knows (index.go), within quotas (quota.go), and learns of the others and of deletions from its peers (survey.go).
+// Any node can continue an upload (upload.go). A node that serves a download keeps what it fetches, so that a file
+// crosses a link once for all of that node's readers (download.go). Each node decides alone when to delete its copies
+// (expiry.go).
 //
 // A node outside a meeting's regions relays ciphertext for its callers, but stores none.
 package attachments
@@ -14,22 +15,26 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"maille/mesh/filesystem"
+	"maille/node/blob"
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/limits/sharing"
 	"maille/node/meet/webapi"
+	"maille/node/store"
 	"maille/relay/fault"
 	"maille/relay/leaky"
 )
 
 const (
-	// dirName is in the data directory.
-	dirName = "attachments"
+	// dirName is in the data directory, and contains the other two.
+	dirName, recordsDirName, blocksDirName = "attachments", "records", "blocks"
 	// requestTimeout is below the 15 s for which the page waits.
 	requestTimeout = 12 * time.Second
 	// Transfers queue for the node's rates, so without these limits on requests in progress, one participant could fill
@@ -56,33 +61,50 @@ type Options struct {
 	Faults  *fault.Monitor
 	Cluster *cluster.Cluster
 	Raft    cluster.Log
+	Store   *store.Store
+	Blobs   *blob.Service
 }
 
 // Service is safe for concurrent use.
 type Service struct {
-	api          *webapi.Router
-	opts         Options
-	disk         *disk
-	peers        *peers
-	surveys      surveys
-	running      sharing.Pool  // requests in progress
-	downloads    leaky.Limiter // in bytes
-	metrics      *Metrics
-	diskWarnings leaky.Limiter
-	lapsed       map[string]bool // the attachments whose meeting the last Sweep found over
+	api             *webapi.Router
+	opts            Options
+	dir             string
+	records, blocks *blob.Space
+	index           *index
+	recent          recentBlocks
+	linkChanges     atomic.Uint64
+	running         sharing.Pool  // requests in progress
+	downloads       leaky.Limiter // in bytes
+	metrics         *Metrics
+	diskWarnings    leaky.Limiter
 }
 
-// New deletes what an earlier process has left, and registers the calls between nodes.
+// New finds the files that an earlier process has left.
 func New(rt *webapi.Router, o Options) *Service {
-	s := &Service{api: rt, opts: o, disk: newDisk(filepath.Join(o.Config.DataDir, dirName), filesystem.Free)}
+	s := &Service{api: rt, opts: o, dir: filepath.Join(o.Config.DataDir, dirName)}
+	s.index = newIndex(func() (uint64, bool) { return filesystem.Free(o.Config.DataDir) })
 	s.downloads.Rate, s.downloads.Burst = downloadRateOf(o.Config.BandwidthMbit), webapi.ChunkLimit
 	s.running.Size = sharedConcurrencyLimit
 	s.diskWarnings = leaky.Every(time.Minute)
-	s.metrics = NewMetrics(s.disk.usedBytes.Load)
-	s.peers = &peers{cluster: o.Cluster, region: o.Config.Region, metrics: s.metrics}
-	s.Erase()
-	s.servePeers()
+	s.metrics = NewMetrics(s.index.writtenBytes)
+	s.removeUnrecorded()
+	s.openRecords()
+	s.openBlocks()
+	s.scan()
+	s.index.updateAll("", func(f *file) { f.doubted = true })
+	o.Cluster.OnChange(func(string) { s.linkChanges.Add(1) })
 	return s
+}
+
+// removeUnrecorded deletes the files of a v1.4.0 that was killed, which kept their records only in memory.
+func (s *Service) removeUnrecorded() {
+	entries, _ := os.ReadDir(s.dir) // it may not exist
+	for _, e := range entries {
+		if e.Name() != recordsDirName && e.Name() != blocksDirName {
+			s.noteFailure(os.RemoveAll(filepath.Join(s.dir, e.Name())))
+		}
+	}
 }
 
 // Metrics returns the collector that the caller must register.
@@ -96,14 +118,16 @@ func (s *Service) Serve() {
 	s.api.Meeting("DELETE /attachments/{item}", s.route(s.remove))
 }
 
-// Erase deletes all of this node's copies.
-func (s *Service) Erase() { s.logFailure(s.disk.erase()) }
-
-func (s *Service) logFailure(err error) {
-	if err != nil {
-		s.metrics.count(eventDiskError)
-		s.opts.Log.Warn("cannot delete the chat's files from data_dir", "err", err)
+// noteFailure takes the result of an operation on the disk, and reports whether it has failed.
+func (s *Service) noteFailure(err error) bool {
+	if err == nil || isRefusal(err) {
+		return err != nil
 	}
+	s.metrics.count(eventDiskError)
+	if s.diskWarnings.Take(s.opts.Cluster.Now()) {
+		s.opts.Log.Warn("cannot read, store or delete the chat's files in data_dir", "err", err)
+	}
+	return true
 }
 
 // fileLimit is the operator's limit in bytes, or 0 if attachments are off.

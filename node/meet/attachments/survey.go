@@ -1,184 +1,139 @@
 package attachments
 
 import (
-	"cmp"
 	"context"
 	"errors"
+	"io/fs"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
-	"maille/node/cluster"
+	"maille/node/blob"
 	"maille/node/meet/directory"
-	"maille/node/util/pause"
-	meetpb "maille/proto/meet"
+	"maille/node/meet/webapi"
 	"maille/relay/fault"
 )
 
 const (
-	// surveyInterval is how often requests for unknown files can make a node ask the others about one meeting.
-	surveyInterval = 100 * time.Millisecond
-	// surveyTimeout is how long a node may take to list its copies.
-	surveyTimeout = 2 * time.Second
-	// lossTimeout is how long a node must be down until its copies count as lost. A restart deletes them anyway.
-	lossTimeout = 5 * time.Minute
+	// SyncInterval is how often each node must call Sync.
+	SyncInterval = 5 * time.Second
+	// surveyLife is how long a node may miss a deletion while its links stay up.
+	surveyLife = 10 * time.Second
+	// recordWindow is how many records are fetched concurrently. A meeting's limit then takes 1.3 s at an RTT of 40 ms.
+	recordWindow = 32
+	// syncWindow is how many meetings Sync handles concurrently, so that a slow node of one does not delay the others.
+	syncWindow = 8
 )
 
-// holder is a node with its copy.
-type holder struct {
-	node string
-	*meetpb.Attachment
-}
-
-// survey is what the nodes in a meeting's regions have said about their copies. It is immutable.
+// survey is the outcome of asking the nodes in a meeting's regions for their records.
 type survey struct {
-	number  uint64
-	started time.Time
-	// nodes have answered, in that order, so the nearest come first.
-	nodes  []string
-	copies map[string][]holder // by ID
-	// partial is true if a node that may have copies has not answered.
-	partial bool
+	linkChanges uint64   // Service.linkChanges before it
+	holders     []string // the nodes that have some
+	partial     bool     // a node that may have others has not answered
 }
 
-func (v *survey) add(node string, list []*meetpb.Attachment) {
-	v.nodes = append(v.nodes, node)
-	for _, a := range list {
-		v.copies[a.Id] = append(v.copies[a.Id], holder{node, a})
-	}
-}
-
-// attachment returns a record, or nil. A deletion on any node applies to all.
-func (v *survey) attachment(id string) (a *meetpb.Attachment) {
-	for _, h := range v.copies[id] {
-		if a == nil || h.Deleted {
-			a = h.Attachment
+// survey adds to the index the records that other nodes have at some time after the call.
+func (s *Service) survey(ctx context.Context, meeting string) (survey, error) {
+	return s.index.surveyOf(meeting).refresh(ctx, func(ctx context.Context) (survey, error) {
+		v, regions := survey{linkChanges: s.linkChanges.Load()}, s.api.RegionsOf(directory.RoomName(meeting))
+		l, err := s.records.Survey(ctx, meeting, "", regions)
+		if s.noteFailure(err) {
+			return v, webapi.ErrUnavailable
 		}
-	}
-	return a
-}
-
-func (v *survey) attachments() (list []*meetpb.Attachment) {
-	for id := range v.copies {
-		list = append(list, v.attachment(id))
-	}
-	return list
-}
-
-// holders starts with the longest copies.
-func (v *survey) holders(id string) []holder {
-	longer := func(a, b holder) int { return cmp.Compare(b.Stored, a.Stored) }
-	return slices.SortedStableFunc(slices.Values(v.copies[id]), longer)
-}
-
-// mayHave reports whether a copy with the needed bytes may exist, so that a retry can succeed.
-func (v *survey) mayHave(id string, needed int64) bool {
-	suffices := func(h holder) bool { return h.Stored >= min(needed, h.Size) }
-	return v.partial || slices.ContainsFunc(v.copies[id], suffices)
-}
-
-// surveys caches the last survey of each meeting. The zero value is ready to use.
-type surveys struct {
-	mu        sync.Mutex // guards byMeeting
-	byMeeting map[string]*surveySlot
-}
-
-type surveySlot struct {
-	asking  chan struct{} // capacity 1; held during a survey
-	started atomic.Uint64 // the number of the latest survey
-	last    atomic.Pointer[survey]
-}
-
-func (ss *surveys) slot(meeting string) *surveySlot {
-	ss.mu.Lock()
-	defer ss.mu.Unlock()
-	if ss.byMeeting == nil {
-		ss.byMeeting = make(map[string]*surveySlot)
-	}
-	if ss.byMeeting[meeting] == nil {
-		ss.byMeeting[meeting] = &surveySlot{asking: make(chan struct{}, 1)}
-	}
-	return ss.byMeeting[meeting]
-}
-
-func (ss *surveys) forget() {
-	ss.mu.Lock()
-	defer ss.mu.Unlock()
-	clear(ss.byMeeting)
-}
-
-// acquire takes a lock whose wait ends with ctx. Receiving from the channel releases it.
-func acquire(ctx context.Context, lock chan<- struct{}) error {
-	select {
-	case lock <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-// cachedSurvey returns the last survey if it has found the attachment, and otherwise a new one.
-func (s *Service) cachedSurvey(ctx context.Context, meeting, id string) (*survey, error) {
-	if last := s.surveys.slot(meeting).last.Load(); last != nil && last.attachment(id) != nil {
-		return last, nil
-	}
-	return s.newSurvey(ctx, meeting)
-}
-
-// newSurvey returns a survey that has started after the call. Concurrent callers share one.
-func (s *Service) newSurvey(ctx context.Context, meeting string) (*survey, error) {
-	slot := s.surveys.slot(meeting)
-	seen := slot.started.Load()
-	if err := acquire(ctx, slot.asking); err != nil {
-		return nil, err
-	}
-	defer func() { <-slot.asking }()
-	last := slot.last.Load()
-	if last != nil && last.number > seen {
-		return last, nil
-	}
-	if last != nil && !pause.For(ctx, surveyInterval-time.Since(last.started)) {
-		return nil, ctx.Err()
-	}
-	v := &survey{number: slot.started.Add(1), started: time.Now(), copies: make(map[string][]holder)}
-	s.ask(context.WithoutCancel(ctx), meeting, v) // other callers wait for it too
-	slot.last.Store(v)
-	return v, nil
-}
-
-func (s *Service) ask(ctx context.Context, meeting string, v *survey) {
-	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
-	defer cancel()
-	o, nodes := &s.opts, s.eligibleNodes(meeting)
-	var mu sync.Mutex // guards v
-	o.Faults.Unit(fault.APICall, nil).Each(len(nodes), len(nodes), func(i int) {
-		list, err := call(ctx, s.peers, listMethod, nodes[i], &chunk{Meeting: meeting})
-		lost := o.Raft.Quorum() && o.Cluster.Health(nodes[i]).DownFor(lossTimeout, time.Now())
-		mu.Lock()
-		defer mu.Unlock()
-		if err == nil {
-			v.add(nodes[i], list.Attachments)
-		} else if !lost && !errors.Is(err, cluster.ErrAbsent) {
-			v.partial = true
+		fetched := s.fetchRecords(ctx, meeting, l)
+		v.holders, v.partial = l.Holders, !fetched || s.api.Awaited(l.Silent) > 0
+		anyAnswered := slices.ContainsFunc(s.opts.Blobs.Recipients(meeting, regions), func(node string) bool {
+			return !slices.Contains(l.Silent, node)
+		})
+		if fetched && s.api.KnowsDeletions(l.Silent, anyAnswered) {
+			s.index.updateAll(meeting, func(f *file) { f.doubted = false })
 		}
+		return v, nil
 	})
 }
 
-// eligibleNodes returns the nodes in a meeting's regions. Raft still lists a partitioned node that gossip has dropped.
-func (s *Service) eligibleNodes(meeting string) (nodes []string) {
-	o := &s.opts
-	regions := map[string]string{o.Cluster.Self(): o.Config.Region}
-	for n := range o.Raft.State().Nodes() {
-		regions[n.Name] = n.Region
-	}
-	for _, n := range o.Cluster.Members().Nodes {
-		regions[n.Name] = n.Region
-	}
-	for node, region := range regions {
-		if s.api.Allows(directory.RoomName(meeting), region) {
-			nodes = append(nodes, node)
+// fetchRecords reports whether it has learnt all that are new. It skips the first record of a deleted file, which a
+// request could otherwise find before the second.
+func (s *Service) fetchRecords(ctx context.Context, meeting string, l *blob.Listing) bool {
+	var names []string
+	for i, o := range l.Objects {
+		deleted := i+1 < len(l.Objects) && l.Objects[i+1].Name == o.Name+deletedSuffix
+		if !deleted && !s.knows(meeting, o.Name) {
+			names = append(names, o.Name)
 		}
 	}
-	return nodes
+	var done atomic.Int64
+	s.opts.Faults.Unit(fault.APICall, nil).Each(len(names), recordWindow, func(i int) {
+		data, _, err := l.Read(ctx, names[i])
+		if errors.Is(err, fs.ErrNotExist) || err == nil && s.learn(meeting, names[i], data, false) {
+			done.Add(1)
+		}
+	})
+	return done.Load() == int64(len(names))
+}
+
+// mayBeBehind reports whether a link has changed since the last survey of a meeting, or that is older than some age.
+func (s *Service) mayBeBehind(meeting string, age time.Duration) bool {
+	v, asked := s.index.surveyOf(meeting).cached()
+	return v.linkChanges != s.linkChanges.Load() || time.Since(asked) >= age
+}
+
+// find returns the file of a request, or errGone, or webapi.ErrUnavailable if a retry may succeed.
+func (s *Service) find(c *webapi.Call) (f file, err error) {
+	meeting, id := c.Meeting.Id, c.R.PathValue("item")
+	if !validID(id) {
+		return f, errGone
+	}
+	var v survey
+	f, known := s.index.get(meeting, id)
+	if !f.Deleted && (!known || f.stub || f.doubted || s.mayBeBehind(meeting, 2*surveyLife)) {
+		if v, err = s.survey(c.Ctx, meeting); err != nil {
+			return f, err
+		}
+		f, known = s.index.get(meeting, id)
+	}
+	switch missing := !known || f.stub; {
+	case f.Deleted, known && f.Round != c.Meeting.Round, missing && !v.partial:
+		return f, errGone
+	case missing, f.doubted:
+		return f, webapi.ErrUnavailable
+	}
+	return f, nil
+}
+
+// Sync fetches and stores the records that this node has missed, which applies deletions, and ends abandoned uploads.
+// Calls must not be concurrent.
+func (s *Service) Sync(ctx context.Context) {
+	meetings := s.index.meetingIDs()
+	s.opts.Faults.Unit(fault.Service, nil).Each(len(meetings), syncWindow, func(i int) {
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		s.syncMeeting(ctx, meetings[i])
+	})
+}
+
+func (s *Service) syncMeeting(ctx context.Context, meeting string) {
+	files, complete := s.index.list(meeting), false
+	unsure := slices.ContainsFunc(files, func(f file) bool { return f.stub || f.doubted })
+	if len(files) > 0 && (unsure || s.mayBeBehind(meeting, surveyLife)) {
+		v, err := s.survey(ctx, meeting)
+		complete = err == nil && !v.partial
+	}
+	m := s.stateOf(meeting)
+	for _, f := range s.index.list(meeting) {
+		switch {
+		case ctx.Err() != nil:
+			return
+		case f.stub:
+			if complete && time.Since(f.touched) > orphanTimeout {
+				s.drop(f.Attachment)
+			}
+		case m.outlived(f) && s.opts.Store.Replayed() || expired(f.Attachment, s.api.Now()):
+			// Storing it would let nodes hand it back and forth after the meeting.
+		case !f.saved:
+			s.saveRecord(f.Attachment)
+		case !f.Deleted && f.uploaded < f.Size && time.Since(f.checked) >= idleTimeout:
+			s.checkUpload(ctx, f)
+		}
+	}
 }

@@ -7,16 +7,12 @@ import (
 	"slices"
 	"time"
 
-	"maille/mesh/view"
 	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
 	"maille/node/meet/webapi"
 	"maille/placement/state"
 	meetpb "maille/proto/meet"
 )
-
-// copyCount lets an upload and a file survive the loss of one node.
-const copyCount = 2
 
 // create reserves the space of a file, so that a refusal comes before the upload.
 func (s *Service) create(c *webapi.Call) (any, error) {
@@ -44,56 +40,34 @@ func (s *Service) create(c *webapi.Call) (any, error) {
 	case !anyRegion:
 		return nil, webapi.ErrRestricted
 	}
-	v, err := s.newSurvey(c.Ctx, a.Meeting)
-	if err != nil {
+	if _, err := s.survey(c.Ctx, a.Meeting); err != nil {
 		return nil, err
 	}
-	if !fitsMeeting(a, v.attachments(), meetingSizeLimit) {
+	if !s.index.add(a) {
 		return nil, errFull
 	}
-	if err := s.place(c.Ctx, a, v); err != nil {
+	if err := s.place(c.Ctx, a); err != nil {
+		s.drop(a)
 		return nil, err
 	}
 	s.metrics.count(eventCreated)
 	return map[string]string{"id": a.Id}, nil
 }
 
-// place succeeds if at least one node reserves the space.
-func (s *Service) place(ctx context.Context, a *meetpb.Attachment, v *survey) error {
-	placed, failure := 0, error(webapi.ErrUnavailable)
-	for _, node := range s.candidates(v) {
-		if err := s.peers.reserve(ctx, node, a); err == nil {
-			placed++
-		} else if isNoSpace(err) {
-			failure = errFull
-		}
-		if placed == copyCount {
-			break
-		}
+// place stores the record, and an empty first block, for which its nodes reserve the space of the whole file.
+func (s *Service) place(ctx context.Context, a *meetpb.Attachment) error {
+	if err := s.putBlock(ctx, a, 0, nil); err != nil {
+		return err
 	}
-	if placed == 0 {
-		return failure
+	if err := s.putRecord(ctx, a); err != nil {
+		return err
 	}
+	awaitCopy(ctx, s.blocks, ownerOf(a))
 	return nil
 }
 
-// candidates orders the nodes for a new copy: this one, then the nearest, and last those that are about to restart.
-func (s *Service) candidates(v *survey) []string {
-	c := s.opts.Cluster
-	rank := func(node string) int {
-		switch n, _ := c.Members().Node(node); {
-		case n.State != view.Serving:
-			return 2
-		case node != c.Self():
-			return 1
-		}
-		return 0
-	}
-	return slices.SortedStableFunc(slices.Values(v.nodes), func(a, b string) int { return rank(a) - rank(b) })
-}
-
-// upload stores one chunk. A holder that misses a chunk refuses the later ones, and Repair completes its copy. The
-// response says how long the nodes took, which the page must not mistake for a queue on its own line.
+// upload stores one chunk. The response says how long the nodes took, which the page must not mistake for a queue on
+// its own line.
 func (s *Service) upload(c *webapi.Call) (any, error) {
 	offset, err := number(c, "offset")
 	data, start := c.Body(), time.Now()
@@ -105,40 +79,52 @@ func (s *Service) upload(c *webapi.Call) (any, error) {
 	case !c.Controls.MayChat(c.Standing):
 		return nil, webapi.ErrForbidden
 	}
-	err = s.withHolders(c, offset, func(a *meetpb.Attachment, holders []holder) error {
-		if a.Uploader != c.Pass.Attendee.Person() {
-			return webapi.ErrForbidden
-		}
-		if offset+int64(len(data)) > a.Size {
-			return webapi.Invalid("the chunk ends beyond the file's %d bytes", a.Size)
-		}
-		return s.onAll(holders, func(node string) error { return s.peers.write(c.Ctx, node, a, offset, data) })
-	})
-	if err != nil {
+	f, err := s.find(c)
+	switch {
+	case err != nil:
+		return nil, err
+	case f.Uploader != c.Pass.Attendee.Person():
+		return nil, webapi.ErrForbidden
+	case offset+int64(len(data)) > f.Size:
+		return nil, webapi.Invalid("the chunk ends beyond the file's %d bytes", f.Size)
+	}
+	if err := s.write(c.Ctx, f, offset, data); err != nil {
 		return nil, err
 	}
 	s.metrics.addBytes(transferUpload, len(data))
 	return map[string]int64{"took_ms": time.Since(start).Milliseconds()}, nil
 }
 
-// remove is idempotent. One holder must learn of the deletion, and Repair passes it on to the others.
-func (s *Service) remove(c *webapi.Call) (any, error) {
-	if _, err := s.newSurvey(c.Ctx, c.Meeting.Id); err != nil { // the cached one can lack the readers' nodes
-		return nil, err
+// write refuses a chunk unless some node has the byte before it.
+func (s *Service) write(ctx context.Context, f file, offset int64, data []byte) (err error) {
+	var previous []byte
+	if offset > 0 {
+		if previous, err = s.block(ctx, f, (offset-1)/blockSize, int((offset-1)%blockSize)+1, true); err != nil {
+			return err
+		}
 	}
-	err := s.withHolders(c, 0, func(a *meetpb.Attachment, holders []holder) error {
-		if a.Uploader != c.Pass.Attendee.Person() && !c.Role().Moderates() {
-			return webapi.ErrForbidden
-		}
-		// Anyone who has read a file's message can repeat its ID in one that a moderator will delete.
-		sender := c.R.URL.Query().Get("sender")
-		if sender != "" && a.Uploader != credentials.ParseAttendee(sender).Person() {
-			return nil
-		}
-		return s.onAll(holders, func(node string) error { return s.peers.delete(c.Ctx, node, a) })
+	err = s.eachSpan(spansOf(offset, data), func(p span) error {
+		return s.putBlock(ctx, f.Attachment, p.block, slices.Concat(previous[:p.start], p.data))
 	})
-	if errors.Is(err, errGone) {
+	if err == nil {
+		awaitCopy(ctx, s.blocks, ownerOf(f.Attachment))
+	}
+	return err
+}
+
+// remove is idempotent.
+func (s *Service) remove(c *webapi.Call) (any, error) {
+	f, err := s.find(c)
+	// Anyone who has read a file's message can repeat its ID in one that a moderator will delete.
+	switch sender := c.R.URL.Query().Get("sender"); {
+	case errors.Is(err, errGone):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	case f.Uploader != c.Pass.Attendee.Person() && !c.Role().Moderates():
+		return nil, webapi.ErrForbidden
+	case sender != "" && f.Uploader != credentials.ParseAttendee(sender).Person():
 		return nil, nil
 	}
-	return nil, err
+	return nil, s.delete(c.Ctx, f)
 }

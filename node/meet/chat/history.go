@@ -39,6 +39,9 @@ func (s *Service) messages(room string, m *meetpb.Meeting) (out []copied) {
 
 // list returns the messages that the caller may read, oldest first, and those of them that a host has deleted.
 func (s *Service) list(c *webapi.Call) (any, error) {
+	if s.restoring(c.Here) {
+		return nil, webapi.ErrUnavailable
+	}
 	m := s.meetingOf(c.Here)
 	stays, err := s.staysOf(c, m)
 	if err != nil {
@@ -46,6 +49,9 @@ func (s *Service) list(c *webapi.Call) (any, error) {
 	}
 	if c.Meeting == nil && len(stays) > 0 && s.api.Allows(c.Here, s.opts.Config.Region) {
 		s.markRoom(c.Here)
+	}
+	if len(stays) > 0 {
+		s.archive.touch(c.Here) // a page asks when it has joined, so this saves its running stay
 	}
 	messages, deleted := []*meetpb.ChatMessage{}, []deletion{}
 	// The entries of an earlier room may not have been swept yet.
@@ -55,7 +61,7 @@ func (s *Service) list(c *webapi.Call) (any, error) {
 		Admitted:  c.Controls.ChatPeriods(c.Standing, stays),
 		Sidelined: c.Controls.SidelinedPeriods(c.Standing, s.api.Now()),
 	}
-	for _, row := range slices.Backward(s.messages(c.Here, m)) {
+	for _, row := range slices.Backward(withinLimits(s.messages(c.Here, m))) {
 		unswept := row.table == s.inRooms && row.Value.SentMs < openedMs
 		item := disclosure.Item{Kind: disclosure.Message, Made: time.UnixMilli(row.Value.SentMs)}
 		switch {
@@ -66,8 +72,7 @@ func (s *Service) list(c *webapi.Call) (any, error) {
 			messages = append(messages, row.Value)
 		}
 	}
-	// The pages of v1.1.0 store "entered" and present it again, which proves nothing.
-	return map[string]any{"messages": messages, "deleted": deleted, "entered": ""}, nil
+	return map[string]any{"messages": messages, "deleted": deleted}, nil
 }
 
 func (s *Service) markRoom(room string) {

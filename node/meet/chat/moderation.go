@@ -8,6 +8,9 @@ import (
 	meetpb "maille/proto/meet"
 )
 
+// deletionLimit is how many deletions a room remembers. A host would have to delete the whole history twice.
+const deletionLimit = 500
+
 type deletion struct {
 	ID   string `json:"id"`
 	From string `json:"from"`
@@ -29,16 +32,21 @@ func (s *Service) remove(c *webapi.Call) (any, error) {
 		return nil, err
 	}
 	empty := &meetpb.ChatMessage{Id: q.ID, Identity: o.Identity, SentMs: s.api.Now().UnixMilli(), Deleted: true}
+	id, deletions, found := prefix+o.Identity+"/"+q.ID, 0, false
 	for _, row := range s.messages(c.Here, c.Meeting) {
-		if !row.is(o.Identity, q.ID) {
-			continue
-		}
-		empty.SentMs = row.Value.SentMs // for the same readers
-		if row.table != table {
+		switch {
+		case row.is(o.Identity, q.ID) && !found: // in the same entry, so that it wins over a restored copy
+			table, id, found = row.table, row.ID, true
+			empty.SentMs = row.Value.SentMs // for the same readers
+		case row.is(o.Identity, q.ID):
 			row.table.Unshare(row.ID)
+		case row.Value.Deleted:
+			if deletions++; deletions >= deletionLimit {
+				row.table.Unshare(row.ID)
+			}
 		}
 	}
-	if err := table.Share(prefix+o.Identity+"/"+q.ID, empty); err != nil {
+	if err := table.Share(id, empty); err != nil {
 		return nil, err
 	}
 	return nil, s.rooms.Send(c.Ctx, []string{c.Here}, livekit.ChatDeletedTopic, deletion{q.ID, o.Identity})

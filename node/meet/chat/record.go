@@ -59,11 +59,30 @@ func (s *Service) add(room string, m *meetpb.ChatMessage, earlier []copied) erro
 	if err != nil || slices.ContainsFunc(earlier, func(old copied) bool { return old.is(m.Identity, m.Id) }) {
 		return err
 	}
-	for i := displaced(m, earlier); i >= 0; i = displaced(m, earlier) {
-		earlier[i].table.Unshare(earlier[i].ID)
-		earlier = slices.Delete(earlier, i, i+1)
+	for _, row := range allDisplaced(m, earlier) {
+		row.table.Unshare(row.ID)
 	}
 	return table.Share(prefix+m.Identity+"/"+m.Id, m)
+}
+
+// withinLimits omits the messages that a node has restored although others had displaced them.
+func withinLimits(rows []copied) []copied {
+	newest := slices.IndexFunc(rows, func(row copied) bool { return !row.Value.Deleted })
+	if newest < 0 {
+		return rows
+	}
+	excess := allDisplaced(rows[newest].Value, rows[newest+1:])
+	return slices.DeleteFunc(rows, func(row copied) bool { return slices.Contains(excess, row) })
+}
+
+// allDisplaced spares the marks of deletions, without which a node that was down would bring their messages back.
+func allDisplaced(next *meetpb.ChatMessage, earlier []copied) (out []copied) {
+	earlier = slices.DeleteFunc(slices.Clone(earlier), func(row copied) bool { return row.Value.Deleted })
+	for i := displaced(next, earlier); i >= 0; i = displaced(next, earlier) {
+		out = append(out, earlier[i])
+		earlier = slices.Delete(earlier, i, i+1)
+	}
+	return out
 }
 
 // displaced returns the index of the message that must make room for a new one, or -1. It is the oldest of the person

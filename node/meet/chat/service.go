@@ -4,34 +4,43 @@
 // Chat travels through the room, and the sender's node keeps a copy (record.go). The nodes note when each participant
 // was present (stays.go). Package rights turns that into periods of admission, for which the room's disclosure rule
 // selects the copies (history.go).
+//
+// Copies and stays are shared entries of the store, so they need no quorum and never reach Raft. Each node also keeps
+// them in a file for each room (archive.go), from which it restores them after a restart (restore.go).
 package chat
 
 import (
 	"fmt"
+	"log/slog"
 	"net/url"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/emptypb"
 
+	"maille/node/blob"
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
 	"maille/node/meet/webapi"
 	"maille/node/store"
+	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
+	"maille/relay/fault"
 	"maille/relay/leaky"
 )
 
 // roomPath takes a room's token. It is below the signalling path, which every reverse proxy forwards.
 const roomPath = "/rtc/chat"
 
-// All tables are shared, so that nothing reaches a disk. The keys of the last three start with roomKey, and their
+// All tables are shared, so that nothing reaches Raft. The keys of the last three start with roomKey, and their
 // entries reach only the regions that the room may use.
 var (
-	// meetingKind has the messages of the main rooms of unrestricted meetings, where v1.1.0 reads them.
+	// meetingKind has the messages of the main rooms of unrestricted meetings, where v1.4.0 reads and writes them.
 	meetingKind = store.Kind{
 		Name: "chat messages", Prefix: "meet/chat/", MaxEntries: 200_000, MaxBytes: 64 << 20,
 		Life:  credentials.PassLife,
@@ -62,6 +71,11 @@ type Options struct {
 	Cluster *cluster.Cluster
 	Raft    cluster.Log
 	Store   *store.Store
+	Blobs   *blob.Service
+	Log     *slog.Logger
+	Faults  *fault.Monitor
+	// Roster returns the participants of a room that is open on this node, or none. They must not be modified.
+	Roster func(room string) []*livekit.ParticipantInfo
 }
 
 // Service is safe for concurrent use.
@@ -74,14 +88,18 @@ type Service struct {
 	pages               *store.Table[*emptypb.Empty]
 	departures, senders leaky.Keyed
 	missing             map[string]bool // the rooms that the last Sweep did not find
+	archive             *archive
+	started             time.Time
+	diskWarnings        leaky.Limiter
 }
 
 // New registers the routes that every node has.
 func New(rt *webapi.Router, rooms webapi.Rooms, o Options) *Service {
 	s := &Service{
-		api: rt, opts: o, rooms: rooms,
-		departures: leaky.Keyed{Rate: departureRate, Burst: departureBurst, MaxKeys: webapi.LimiterSize},
-		senders:    leaky.Keyed{Rate: messageRate, Burst: messageBurst, MaxKeys: webapi.LimiterSize},
+		api: rt, opts: o, rooms: rooms, archive: newArchive(o.Config.DataDir), started: time.Now(),
+		diskWarnings: leaky.Every(time.Minute),
+		departures:   leaky.Keyed{Rate: departureRate, Burst: departureBurst, MaxKeys: webapi.LimiterSize},
+		senders:      leaky.Keyed{Rate: messageRate, Burst: messageBurst, MaxKeys: webapi.LimiterSize},
 	}
 	regional := func(k store.Kind) store.Kind {
 		k.Reaches = s.reaches
@@ -91,6 +109,9 @@ func New(rt *webapi.Router, rooms webapi.Rooms, o Options) *Service {
 	s.inRooms = store.NewTable[*meetpb.ChatMessage](o.Store, regional(roomKind), nil)
 	s.stays = store.NewTable[*meetpb.Stay](o.Store, regional(stayKind), nil)
 	s.pages = store.NewTable[*emptypb.Empty](o.Store, regional(pageKind), nil)
+	s.watchTables()
+	s.load()
+	deletionsMethod.Serve(o.Cluster, s.answerDeletions)
 
 	rt.Preflight(roomPath)
 	rt.Handle("GET "+roomPath, rt.IdentifyParticipant, s.list)
@@ -101,6 +122,13 @@ func New(rt *webapi.Router, rooms webapi.Rooms, o Options) *Service {
 func (s *Service) Serve() {
 	s.api.Meeting("GET /chat", s.list)
 	s.api.Meeting("POST /chat/delete", s.remove)
+}
+
+func (s *Service) watchTables() {
+	s.inMeetings.Watch(func(id string) { s.archive.touch(directory.RoomName(roomOf(id))) })
+	for _, watch := range []func(func(string)){s.inRooms.Watch, s.stays.Watch, s.pages.Watch} {
+		watch(func(id string) { s.archive.touch(roomOf(id)) })
+	}
 }
 
 func roomKey(room string) string { return url.PathEscape(room) + "/" }
@@ -141,12 +169,18 @@ const SweepInterval = 30 * time.Second
 
 // Sweep erases the chat of rooms that have closed. The node that reports this may be outside their regions, and have
 // nothing to erase. A room must be missing twice, because one that opened without a quorum is recorded late.
+// Sweep also has each room saved, because entries expire and running stays grow without a change to the tables.
 func (s *Service) Sweep() {
-	missing := make(map[string]bool)
+	rooms := s.archive.roomNames()
 	for _, row := range s.pages.List("") {
-		room := roomOf(row.ID)
+		rooms = append(rooms, roomOf(row.ID))
+	}
+	missing, current := make(map[string]bool), sync.OnceValue(s.isCurrent)
+	closed := func(room string) bool { return s.opts.Raft.State().Room(room) == nil }
+	for _, room := range slices.Compact(slices.Sorted(slices.Values(rooms))) {
+		s.archive.touch(room)
 		switch {
-		case !s.opts.Raft.Quorum() || s.opts.Raft.State().Room(room) != nil:
+		case !closed(room) || !current() || !closed(room): // current applies the leader's log
 		case s.missing[room]:
 			s.Erase(room)
 		default:

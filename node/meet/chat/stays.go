@@ -2,8 +2,12 @@ package chat
 
 import (
 	"cmp"
+	"maps"
 	"net/url"
 	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"maille/node/meet/credentials"
 	"maille/node/meet/rights"
@@ -12,6 +16,7 @@ import (
 	"maille/node/store"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
+	meshpb "maille/proto/mesh"
 )
 
 const (
@@ -21,6 +26,8 @@ const (
 	// large webinar.
 	departureRate  = 1
 	departureBurst = 10_000
+	// departureTimeout is how long the departure of a session that has left this node's roster may take to be reported.
+	departureTimeout = 5 * time.Minute
 )
 
 // personKey is the same for all tabs and roles of a person in a meeting.
@@ -28,22 +35,25 @@ func personKey(room string, m *meetpb.Meeting, a rights.Attendee, identity strin
 	return roundKey(room, m) + cmp.Or(a.Person(), "@"+url.PathEscape(identity)) + "/"
 }
 
-// NoteDeparture is called when a session has ended. Only these are stored, so a lost entry never lets anyone read more.
-func (s *Service) NoteDeparture(d events.Departure) {
-	room, p := d.Room, d.Participant
-	m := s.meetingOf(room)
+// keyOfSession returns the personKey of a session whose stay counts.
+func (s *Service) keyOfSession(room string, m *meetpb.Meeting, p *livekit.ParticipantInfo) (key string, counts bool) {
 	seat, seated := credentials.SeatOf(p.Attributes)
 	if m == nil || !seated {
 		if _, marked := s.pages.Get(roomKey(room)); !marked {
-			return
+			return "", false
 		}
 		seat = credentials.Seat{Round: m.GetRound()}
 	}
-	if p.Kind != livekit.ParticipantInfo_STANDARD || seat.Round != m.GetRound() ||
-		!s.departures.Take(room, s.api.Now()) {
+	return personKey(room, m, seat.Attendee, p.Identity), p.Kind == livekit.ParticipantInfo_STANDARD && seat.Round == m.GetRound()
+}
+
+// NoteDeparture is called when a session has ended. Only these are shared, so a lost entry never lets anyone read more.
+func (s *Service) NoteDeparture(d events.Departure) {
+	room, p := d.Room, d.Participant
+	key, counts := s.keyOfSession(room, s.meetingOf(room), p)
+	if !counts || !s.departures.Take(room, s.api.Now()) {
 		return
 	}
-	key := personKey(room, m, seat.Attendee, p.Identity)
 	if rows := s.stays.List(key); len(rows) >= stayLimit {
 		byAge := func(a, b store.Row[*meetpb.Stay]) int { return cmp.Compare(a.Value.JoinedMs, b.Value.JoinedMs) }
 		s.stays.Unshare(slices.MinFunc(rows, byAge).ID)
@@ -55,6 +65,44 @@ func (s *Service) NoteDeparture(d events.Departure) {
 		Identity: p.Identity, JoinedMs: p.JoinedAtMs, LeftMs: d.At(s.api.Now()).UnixMilli(), Reason: int32(d.Reason),
 	}
 	_ = s.stays.Share(key+p.Sid, stay) // maille status reports a full quota
+}
+
+// runningStays returns entries for the sessions on this node, as if an outage ended them now. They are only for the
+// disk, because a node that is killed reports no departure. Their versions lose against that of any real one.
+func (s *Service) runningStays(room string, f *roomFile, messages []*meshpb.Entry) (entries []*meshpb.Entry) {
+	now, m, self := s.api.Now(), s.meetingOf(room), s.opts.Cluster.Self()
+	closed := s.opts.Raft.State().Room(room) == nil
+	maps.DeleteFunc(f.running, func(_ string, stay *meetpb.Stay) bool {
+		return closed || now.Sub(time.UnixMilli(stay.LeftMs)) > departureTimeout
+	})
+	leftMs := now.UnixMilli()
+	for _, e := range messages { // a message can be dated a little ahead
+		leftMs = max(leftMs, valueOf[meetpb.ChatMessage](e).SentMs+1)
+	}
+	for _, p := range s.opts.Roster(room) {
+		if livekit.NodeOf(p) != self {
+			continue
+		}
+		if key, counts := s.keyOfSession(room, m, p); counts {
+			if f.running == nil {
+				f.running = make(map[string]*meetpb.Stay)
+			}
+			f.running[key+p.Sid] = &meetpb.Stay{Identity: p.Identity, JoinedMs: p.JoinedAtMs, LeftMs: leftMs}
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(f.running)) {
+		stay := f.running[id]
+		if known := s.stays.EntriesOf(id); len(known) > 0 && known[0].Version > stay.LeftMs {
+			delete(f.running, id)
+			continue
+		}
+		value, _ := proto.Marshal(stay) // the identity is from another protobuf message
+		entries = append(entries, &meshpb.Entry{
+			Key: stayKind.Prefix + id, Value: value, Node: self, Version: stay.LeftMs, // real versions are in ns
+			ExpiresMs: stay.LeftMs + stayKind.Life.Milliseconds(),
+		})
+	}
+	return entries
 }
 
 // staysOf returns the caller's sessions, including the one that is running.
