@@ -87,9 +87,7 @@ func (c *checker) checkHostAction(call, s Event) {
 			c.violated(Admission, "%s was removed at %d, but %s answers %q; present: %v", call.Identity, call.At, s.Node, answer, present)
 		}
 	case KeepMessage:
-		if s.Entries["message/"+call.ID] != "" {
-			c.checked(ChatHistory)
-		} else if c.applies(ChatHistory, c.forgotten(call)) {
+		if c.checked(ChatHistory); s.Entries["message/"+call.ID] == "" {
 			c.violated(ChatHistory, "%s lacks the message that %s accepted at %d", s.Node, call.Node, call.At)
 		}
 	case SendToGroup:
@@ -110,26 +108,6 @@ func (c *checker) checkHostAction(call, s Event) {
 			c.violated(Controls, "%s was set to %s at %d, but is %s on %s", call.Key, call.Value, call.At, s.Entries[call.Key], s.Node)
 		}
 	}
-}
-
-// forgotten returns why a message may be missing from the chat history, which nodes keep only in memory.
-func (c *checker) forgotten(call Event) string {
-	for _, f := range c.events[Fault] {
-		available := func(s Event) bool {
-			return !c.has(Fault, func(o Event) bool { return o.Node == s.Node && o.disrupts(f.At, f.At) })
-		}
-		isolation := func(o Event) bool {
-			return o.Name == Unreachable && o.Node == f.Node && o.At <= call.At && o.Until >= f.At
-		}
-		switch {
-		case f.Name != Down && f.Name != Stopping || f.Until < call.Since:
-		case !c.has(Service, available):
-			return "all nodes failed"
-		case f.Node == call.Node && c.has(Fault, isolation):
-			return "its node failed behind a partition"
-		}
-	}
-	return ""
 }
 
 func (c *checker) checkFiles(s Event) {

@@ -20,7 +20,7 @@ func TestServiceInvariants(t *testing.T) {
 		"no notice":           {with(Event{Kind: View}), []Invariant{Notice}},
 		"guest is not listed": {with(Event{Kind: View, Identity: "bob", Recorded: true}), []Invariant{Attendance}},
 		"message is lost":     {with(Event{Kind: Call, Name: KeepMessage, ID: "1"}), []Invariant{ChatHistory}},
-		"server restarts":     {with(Event{Kind: Call, Name: KeepMessage, ID: "1"}, Event{Kind: Fault, Name: Down}), nil},
+		"server restarts":     {with(Event{Kind: Call, Name: KeepMessage, ID: "1"}, Event{Kind: Fault, Name: Down}), []Invariant{ChatHistory}},
 		"audience publishes":  {with(Event{Kind: View, Recorded: true, Participants: []Participant{{Identity: "guest-a", Cameras: []string{"TR_1"}}}}), []Invariant{Audience}},
 		"file is missing":     {set("file/a", "missing"), []Invariant{Files}},
 		"file is not listed":  {edit(Service, func(e *Event) { e.Unlisted = 1 }), []Invariant{Files}},
