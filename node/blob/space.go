@@ -176,7 +176,7 @@ func (s *Space) Remove(owner string) error {
 // Await waits until another node has all objects that this node has now. It returns false if no node takes them, if the
 // Action is not Copy, or if ctx is done first.
 func (s *Space) Await(ctx context.Context, owner string) bool {
-	start := time.Now()
+	start, regions := time.Now(), s.kind.Policy(owner).Regions
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	set := s.sets[owner]
@@ -186,7 +186,9 @@ func (s *Space) Await(ctx context.Context, owner string) bool {
 	s.wake(set)
 	for {
 		since := set.behindSince()
-		if copied := since.IsZero() || since.After(start); copied || !set.busy || ctx.Err() != nil {
+		partner, _ := s.service.deps.Cluster.Members().Node(set.partner) // it may date from before the regions were narrowed
+		copied := (since.IsZero() || since.After(start)) && Within(regions, partner.Region)
+		if copied || !set.busy || ctx.Err() != nil {
 			return copied
 		}
 		progress := set.progress
