@@ -83,7 +83,7 @@ func (b *builder) build() (*Node, error) {
 	agents := add(b, agent.New)
 	b.transcriber = add(b, func(d feature.Deps) (*transcribe.Service, error) {
 		return transcribe.New(d, transcribe.Parts{
-			Agents: agents, Files: b.files, Rooms: b.rooms.All, Recordings: recorder.List,
+			Agents: agents, Blobs: b.blobs, Files: b.files, Rooms: b.rooms.All, Recordings: recorder.List,
 			Describe: func(room string, at time.Time) document.Meeting { return b.meetings.Describe(room, at) },
 			Votes:    func(room string, from, to time.Time) []document.Vote { return b.meetings.Votes(room, from, to) },
 		})

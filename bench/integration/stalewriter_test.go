@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -353,25 +352,26 @@ func TestLatePartAfterAHostsChanges(t *testing.T) {
 	})
 }
 
-func TestLatePartIsListedWhileTheFilesNodeIsDown(t *testing.T) {
+// An application's files have one copy, and its segments are gone, so the late part must not replace them.
+func TestLatePartIsAnnouncedWhileTheFilesNodeIsDown(t *testing.T) {
 	fasttest.OnlyIfFull(t)
 	synctest.Test(t, func(t *testing.T) {
-		c := startSpeechCluster(t, 37, enableMeetings, "paris", "lyon", "brest")
-		host := splitMeeting(c, false)
-		host.act("transcription", object{"on": false})
-		location := c.nextEvent("transcript_ready").FileResults[0].Location
+		c := startSpeechCluster(t, 37, nil, "paris", "lyon", "brest")
+		ann, bob := c.talker("paris", "ann"), c.talker("lyon", "bob")
+		dispatch := c.transcribe("paris", `{"transcript":true}`)
+		c.setLinks("lyon", c.Net.Cut)
+		ann.say()
+		bob.say()
+		c.stopTranscribing("paris", dispatch)
+		first := c.nextEvent("transcript_ready")
+		c.Part()
 		time.Sleep(10 * time.Second)
-		for _, name := range []string{"paris", "brest"} {
-			if strings.HasPrefix(location, c.Nodes[name].options.Config.DataDir+string(filepath.Separator)) {
-				c.Kill(name)
-			}
-		}
+		c.Kill(c.writerOf(first))
 		c.setLinks("lyon", c.Net.Heal)
 		time.Sleep(5 * time.Minute)
-		host.node = "lyon"
-		lines := linesIn(host.openFile(c.nextEvent("transcript_ready").EgressId + "-transcript.json"))
-		if !slices.Contains(lines, "Guest (guest): main 2") || len(host.listedFiles()) != 2 {
-			t.Errorf("the second transcript is %q, of %+v", lines, host.listedFiles())
+		second := c.nextTranscript()
+		if wantLines(t, "second transcript", spokenLines(second), "bob: main 2"); second.ID != first.EgressId+"-late" {
+			t.Errorf("it is %s, after %s", second.ID, first.EgressId)
 		}
 	})
 }

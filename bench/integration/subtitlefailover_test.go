@@ -41,7 +41,7 @@ func (c *speechCluster) awaitNoJournals() {
 	c.t.Helper()
 	for node := range c.Nodes {
 		c.waitFor(time.Minute, "removing the journal on "+node, func() bool {
-			entries, _ := os.ReadDir(c.journalDir(node))
+			entries, _ := os.ReadDir(filepath.Join(c.journalDir(node), "segments"))
 			return len(entries) == 0
 		})
 	}

@@ -15,8 +15,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// journalPattern matches the unfinished transcripts in a node's data directory.
-const journalPattern = "transcripts/*"
+// journalPattern matches the segments of the unfinished transcripts in a node's data directory.
+const journalPattern = "transcripts/segments/*/[^.]*"
 
 func (r *recordingRun) startTranscript(s schedule.Step) {
 	request := &livekit.CreateAgentDispatchRequest{

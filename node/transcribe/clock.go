@@ -6,6 +6,7 @@ import (
 
 	"maille/node/cluster"
 	"maille/node/transcribe/transcript"
+	"maille/node/work"
 	transcribepb "maille/proto/transcribe"
 )
 
@@ -15,15 +16,16 @@ const clockPeerLimit = 8
 // journalClock dates this process's utterances in one transcript. It starts at Cluster.AgreedNow, but never jumps. That
 // start can be wrong, so the journal also says how the clock relates to those of other nodes; see transcript.Align.
 type journalClock struct {
+	work.Clock
 	cluster   *cluster.Cluster
 	id        string
-	opened    time.Time // with a monotonic reading
-	origin    time.Time // this clock's reading at opened
+	opened    time.Time // its first reading
 	witnesses uint32
 }
 
 func newJournalClock(c *cluster.Cluster) *journalClock {
-	k := &journalClock{cluster: c, id: rand.Text()[:10], opened: time.Now(), origin: c.AgreedNow(), witnesses: 1}
+	now := c.AgreedNow()
+	k := &journalClock{Clock: work.ClockAt(now), cluster: c, id: rand.Text()[:10], opened: now, witnesses: 1}
 	for _, n := range c.Members().Nodes {
 		if _, known := c.ClockAhead(n.Name); known && n.Name != c.Self() && c.Health(n.Name).Linked() {
 			k.witnesses++
@@ -32,13 +34,13 @@ func newJournalClock(c *cluster.Cluster) *journalClock {
 	return k
 }
 
-// at converts a result of time.Now.
-func (k *journalClock) at(t time.Time) time.Time { return k.origin.Add(t.Sub(k.opened)) }
+// UnixMilli converts a result of time.Now to the time of an utterance.
+func (j *journal) UnixMilli(t time.Time) int64 { return j.clock.At(t).UnixMilli() }
 
 // describe compares the clock with this node's, and with those of the given nodes that have been measured.
 func (k *journalClock) describe(nodes []string) *transcribepb.Clock {
 	c := k.cluster
-	own := c.Now().Round(0).Sub(k.at(time.Now())) // Round drops the monotonic reading
+	own := k.Stamp(c, work.Stamp{}).Ahead
 	ahead := map[string]int64{c.Self(): own.Milliseconds()}
 	for _, node := range nodes {
 		if offset, known := c.ClockAhead(node); known {
@@ -46,7 +48,7 @@ func (k *journalClock) describe(nodes []string) *transcribepb.Clock {
 		}
 	}
 	return &transcribepb.Clock{
-		Id: k.id, Node: c.Self(), OpenedMs: k.origin.UnixMilli(), Witnesses: k.witnesses, AheadMs: ahead,
+		Id: k.id, Node: c.Self(), OpenedMs: k.opened.UnixMilli(), Witnesses: k.witnesses, AheadMs: ahead,
 	}
 }
 
@@ -61,21 +63,21 @@ func (k *journalClock) measuredPeers() (nodes []string) {
 }
 
 // noteClock adds this process's clock to the journal, with any peers that it has measured since.
-func (r *replica) noteClock() {
-	if r.dating.Load() {
-		r.journal.Add(&transcribepb.Batch{Clocks: []*transcribepb.Clock{r.clock.describe(r.clock.measuredPeers())}})
+func (j *journal) noteClock() {
+	if j.dating.Load() {
+		j.record(&transcribepb.Batch{Clocks: []*transcribepb.Clock{j.clock.describe(j.clock.measuredPeers())}})
 	}
 }
 
 // reference chooses the clock that dates the files.
-func (r *replica) reference() *transcribepb.Clock {
-	return transcript.Reference(r.clocks(), len(r.service.recordingsOf(r.journal.Header())) > 0)
+func (j *journal) reference() *transcribepb.Clock {
+	return transcript.Reference(j.clocks(), len(j.service.recordingsOf(j.header())) > 0)
 }
 
 // clocks returns the journal's clocks, and one that relates the nodes that this node has measured, in case nothing else
 // does.
-func (r *replica) clocks() []*transcribepb.Clock {
-	clocks, bridge := r.journal.Clocks(), newJournalClock(r.service.deps.Cluster)
+func (j *journal) clocks() []*transcribepb.Clock {
+	clocks, bridge := j.draft.Clocks(), newJournalClock(j.service.deps.Cluster)
 	nodes := bridge.measuredPeers()
 	for _, c := range clocks {
 		nodes = append(nodes, c.Node)

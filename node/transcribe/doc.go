@@ -16,17 +16,16 @@
 //
 // # From subtitle to transcript
 //
-//  1. Each utterance is added to the node's journal (draft.go) when it starts, when it ends, and with its text. One
+//  1. Each utterance is added to the node's journal (journal.go) when it starts, when it ends, and with its text. One
 //     that never gets text, for whatever reason, thereby becomes a marked gap. The engine's text comes from a second
 //     pass (secondpass.go), with voice prints that package voiceprint turns into speakers when the files are written.
-//  2. replicate.go copies the journal to two nodes in the room's regions. Text never enters the store, which all regions hold.
-//  3. finish.go: replica.finish gathers the journals of an ended transcript, claims it and writes the files (package
-//     transcript). Every node keeps its journal until the files contain it, so a node that was cut off adds its part later.
+//  2. segments.go has package blob keep it on two nodes in the room's regions. Text never enters the store, which all regions hold.
+//  3. finish.go: journal.finish gathers the journals of an ended transcript, claims it and writes the files (package
+//     transcript). Every node keeps its journal until safe files contain it, so a node that was cut off adds its part later.
 //  4. summarise.go writes the minutes from the stored transcript (package minutes), with its votes (votes.go), on a
 //     node that can (minutesqueue.go). rewrite.go queues them again.
 //
-// The claim is not a store.Lease. It must fail without a quorum, or two sides of a partition would overwrite each
-// other's files, and it changes in one entry with the revision of those files.
+// The claim is a work.Committed, whose term is the version of the files.
 //
 // Each process dates its utterances with a clock that never jumps, and journals how it compares with the clocks of
 // other nodes (clock.go). transcript.Align converts all of them to one clock, which the first claim chooses.
@@ -37,7 +36,7 @@
 //     a takeover the job is contested, so package files protects the listed content from the earlier claim's writes.
 //   - Adding a late part to a host's corrections is reconciled, like an edit (files.Service.Revise).
 //   - Removing a journal is conditional: a completed revision, whose index entry is committed, must contain it.
-//   - A second transcript, for a journal that cannot be added to the first (aside.go), is idempotent.
+//   - A second transcript, for a journal that cannot be added to the first (lost.go), is a job like any other.
 //   - Webhooks are idempotent: a node that repeats a revision repeats the event's ID.
 //   - Requests to speech and chat servers change nothing there, and can be repeated.
 //

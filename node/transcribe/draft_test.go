@@ -1,8 +1,8 @@
 package transcribe
 
 import (
-	"os"
-	"path/filepath"
+	"bytes"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -10,26 +10,12 @@ import (
 	transcribepb "maille/proto/transcribe"
 )
 
-func open(t *testing.T, path string) *draftJournal {
-	t.Helper()
-	j, err := openJournal(path)
-	check(t, err)
-	return j
-}
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func testBatch(id string, state transcribepb.Utterance_State, name string) *transcribepb.Batch {
 	return &transcribepb.Batch{Header: &transcribepb.Header{Id: "TX_1"}, Utterances: []*transcribepb.Utterance{{Id: id, State: state, Name: name}}}
 }
 
 func TestLaterStateWins(t *testing.T) {
-	j := open(t, filepath.Join(t.TempDir(), "TX_1"))
+	j := newDraft()
 	j.Add(testBatch("a", transcribepb.Utterance_STARTED, ""))
 	j.Add(testBatch("a", transcribepb.Utterance_TRANSCRIBED, ""))
 	changed := j.Add(testBatch("a", transcribepb.Utterance_ENDED, "")) ||
@@ -39,56 +25,54 @@ func TestLaterStateWins(t *testing.T) {
 	}
 }
 
-func TestContinuesAfterIncompleteRecord(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "new", "TX_1")
-	save := func(id string) int64 {
-		j := open(t, path)
-		j.Add(testBatch(id, 0, "Ann"))
-		check(t, j.Save())
-		return j.savedBytes
+// The latest speech is dropped, although it is in the segments that are merged first.
+func TestSizeLimitCutsTheEnd(t *testing.T) {
+	d, name := newDraft(), strings.Repeat("x", maxJournalSize/100)
+	for i := 150; i > 0; i-- {
+		b := testBatch(strconv.Itoa(i), 0, name)
+		b.Utterances[0].StartMs = int64(i)
+		d.Add(b)
 	}
-	save("a")
-	check(t, os.Truncate(path, save("b")-2))
-	save("c")
-	if got := open(t, path).Page(0); got.Header.GetId() != "TX_1" || len(got.Utterances) != 2 || got.Utterances[1].Id != "c" {
-		t.Errorf("got %v", got)
+	if all := d.Utterances(); !d.Full() || len(all) != 100 || all[99].Id != "100" {
+		t.Errorf("full %t, with %d utterances", d.Full(), len(all))
 	}
-}
-
-func TestSizeLimits(t *testing.T) {
-	j, name := open(t, filepath.Join(t.TempDir(), "TX_1")), strings.Repeat("x", journalPageSize/2)
-	for i := range 1000 {
-		j.Add(testBatch(strconv.Itoa(i), 0, name))
-	}
-	if n := len(j.Page(0).Utterances); !j.Full() || j.Len() != maxJournalSize/len(name) || n != 2 {
-		t.Errorf("%d entries, %d in a page", j.Len(), n)
-	}
-	if !j.Add(testBatch("0", transcribepb.Utterance_TRANSCRIBED, "")) {
-		t.Error("an utterance that had started did not get its text")
+	if !d.Admits("1") || d.Admits("new") {
+		t.Error("only an utterance that has started may get its text")
 	}
 }
 
-func TestUnreadableFileIsMergedLater(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "TX_1")
-	j := open(t, path+".away")
-	j.Add(testBatch("a", transcribepb.Utterance_TRANSCRIBED, ""))
-	check(t, j.Save())
-	check(t, os.Mkdir(path, 0o700))
-	j, err := openJournal(path)
-	if err == nil {
-		t.Fatal("read a directory")
+func TestEachSegmentStandsAlone(t *testing.T) {
+	var batches []*transcribepb.Batch
+	for i := range 100 {
+		u := &transcribepb.Utterance{Id: strconv.Itoa(i), Name: strings.Repeat("x", segmentSize/40)}
+		batches = append(batches, &transcribepb.Batch{Utterances: []*transcribepb.Utterance{u}})
 	}
-	j.Add(testBatch("b", transcribepb.Utterance_TRANSCRIBED, ""))
-	check(t, os.Remove(path))
-	check(t, os.Rename(path+".away", path))
-	check(t, j.Save())
-	if inMemory, onDisk := j.Len(), open(t, path).Len(); inMemory != 2 || onDisk != 2 {
-		t.Errorf("%d utterances in memory and %d on disk, want 2", inMemory, onDisk)
+	w, first := segmenter{writer: "w"}, &transcribepb.Batch{Header: &transcribepb.Header{Id: "TX_1"}}
+	stored := make(map[string][]byte)
+	for pending := range slices.Chunk(batches, 7) {
+		pending = w.next(first, pending) // its write fails
+		for pending = w.next(first, pending); w.written < len(w.data); pending = w.next(first, pending) {
+			if !bytes.HasPrefix(w.data, stored[w.name()]) {
+				t.Fatalf("%s has not only grown", w.name())
+			}
+			stored[w.name()], w.written = slices.Clone(w.data), len(w.data)
+		}
+	}
+	utterances := 0
+	for name, data := range stored {
+		d := newDraft()
+		d.addSegment(data)
+		if utterances += len(d.Utterances()); d.Header().GetId() != "TX_1" {
+			t.Errorf("%s has no header", name)
+		}
+	}
+	if len(stored) != 3 || utterances != len(batches) {
+		t.Errorf("%d segments with %d utterances", len(stored), utterances)
 	}
 }
 
 func TestProvisionalTextLastsUntilTheFinalOne(t *testing.T) {
-	j, _ := openJournal(filepath.Join(t.TempDir(), "journal"))
+	j := newDraft()
 	for _, step := range []struct {
 		state      transcribepb.Utterance_State
 		text, want string

@@ -1,6 +1,7 @@
 package transcribe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -10,10 +11,11 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/blob"
 	"maille/node/files"
-	"maille/node/transcribe/minutes"
 	"maille/node/transcribe/transcript"
 	"maille/node/transcribe/voiceprint"
+	"maille/node/work"
 	filespb "maille/proto/files"
 	transcribepb "maille/proto/transcribe"
 )
@@ -28,10 +30,10 @@ const (
 )
 
 // expired reports whether the transcript's job may have expired. The journal could then replace complete files.
-func (r *replica) expired(now time.Time) bool {
+func (j *journal) expired(now time.Time) bool {
 	limit := now.Add(-jobKind.Life).UnixMilli()
 	recent := func(u *transcribepb.Utterance) bool { return u.EndMs > limit }
-	return max(r.journal.Header().UpdatedMs, r.running.confirmedMs) < limit && !slices.ContainsFunc(r.journal.Utterances(), recent)
+	return max(j.header().UpdatedMs, j.running.confirmedMs) < limit && !slices.ContainsFunc(j.draft.Utterances(), recent)
 }
 
 // runningTime tracks until when a transcript is known to have run, which can be days after its last utterance.
@@ -52,103 +54,103 @@ func (t *runningTime) observe(running bool, now time.Time) {
 }
 
 // tryFinish calls finish if an attempt is due.
-func (r *replica) tryFinish() (obsolete bool) {
-	if r.endedAt.IsZero() {
-		r.endedAt = time.Now()
+func (j *journal) tryFinish() (obsolete bool) {
+	if j.endedAt.IsZero() {
+		j.endedAt = time.Now()
 	}
-	if time.Now().Before(r.finishAt) {
+	if time.Now().Before(j.finishAt) {
 		return false
 	}
-	obsolete, r.finishErr = r.finish()
-	if errors.Is(r.finishErr, errClaimed) || errors.Is(r.finishErr, errStillWriting) {
-		r.finishErr = nil
+	obsolete, j.finishErr = j.finish(j.id)
+	if errors.Is(j.finishErr, errLost) && time.Since(j.endedAt) >= asideDelay {
+		_, _ = j.finish(j.id + asideSuffix) // errLost is reported. The segments stay, in case the files return.
 	}
-	if status.Code(r.finishErr) == codes.Unavailable {
-		r.finishErr = errors.Join(r.finishErr, r.writeAside())
+	if errors.Is(j.finishErr, work.ErrClaimed) || errors.Is(j.finishErr, errStillWriting) {
+		j.finishErr = nil
 	}
-	r.finishAt = time.Now().Add(min(time.Since(r.endedAt)/4, maxFinishDelay))
+	j.finishAt = time.Now().Add(min(time.Since(j.endedAt)/4, maxFinishDelay))
 	return obsolete
 }
 
-// finish works towards files that contain this node's journal, and reports whether the journal is obsolete.
+// finish works towards safe files with the given ID that contain the journal, and reports whether that is obsolete.
 //
 // Every node with a journal does this. The one whose claim Raft accepts writes the files. On their next attempt, the
 // others find their utterances in those files, or add them as another revision.
-func (r *replica) finish() (obsolete bool, err error) {
-	s := r.service
-	job, _ := s.jobs.Get(r.id)
-	r.journal.Add(&transcribepb.Batch{Header: job.GetHeader()})
-	if job.GetState() != transcribepb.Job_WRITING {
-		stored, err := s.readTranscript(job.Header)
-		switch {
-		case s.deleted(job.Header, filespb.Kind_TRANSCRIPT):
-			return true, nil
-		case status.Code(err) == codes.NotFound: // removed from the storage, or not indexed on this node yet
-			return s.claimAge(job) > indexTimeout && s.deps.Raft.Quorum(), nil
-		case err != nil:
-			return false, err
-		case stored.Contains(r.journal.Utterances()):
-			// If the job has changed, the file may be that of a claim which never completes.
-			current, _ := s.jobs.Get(r.id)
-			return current.GetState() != transcribepb.Job_WRITING && current.GetRevision() == job.Revision, nil
-		}
+func (j *journal) finish(id string) (obsolete bool, err error) {
+	s := j.service
+	job, exists := s.jobs.Table.Get(id)
+	if exists && s.deleted(job.Header) {
+		return true, nil
 	}
-	return false, r.writeRevision(job)
+	if id == j.id {
+		j.record(&transcribepb.Batch{Header: job.GetHeader()})
+	}
+	if job.GetRevision() == 0 && job.GetState() == transcribepb.Job_WRITING {
+		return false, j.writeRevision(id, job)
+	}
+	stored, err := s.readTranscript(job.Header)
+	contained := err == nil && job.State != transcribepb.Job_WRITING && stored.Contains(j.draft.Utterances())
+	switch {
+	case contained && s.Safe(job.Header, filespb.Kind_TRANSCRIPT):
+		return s.retire(job)
+	case j.lost(job):
+		if err != nil && !journaled(job) {
+			return false, errLost
+		}
+	case status.Code(err) == codes.NotFound: // removed by its application, expired, or not indexed on this node yet
+		return !journaled(job) && s.jobs.Age(job) > indexTimeout && s.deps.Raft.Quorum(), nil
+	case err != nil || contained:
+		return false, err
+	}
+	return false, j.writeRevision(id, job)
 }
 
-// writeRevision gathers the other journals, claims the job and writes the files. job is nil before the first claim.
-func (r *replica) writeRevision(job *transcribepb.Job) error {
-	s := r.service
-	if job != nil && !s.claimable(job) {
-		return errClaimed
+// writeRevision gathers the other segments, claims the job and writes the files. job is nil before the first claim.
+func (j *journal) writeRevision(id string, job *transcribepb.Job) error {
+	s := j.service
+	if job != nil && !s.jobs.Vacant(job) {
+		return work.ErrClaimed
 	}
-	err := r.gather()
-	worthWaiting := errors.Is(err, errStillWriting) || time.Since(r.endedAt) < gatherTimeout
-	if err != nil && worthWaiting {
+	err := j.gather()
+	worthWaiting := errors.Is(err, errStillWriting) || time.Since(j.endedAt) < gatherTimeout
+	if err != nil && worthWaiting || !blob.Within(j.header().Regions, s.region) {
 		return err
 	}
-	claim, err := r.claim(job.GetRevision())
+	claim, err := j.claim(id, job.GetRevision(), job != nil && s.Rebuilding(job))
 	if err != nil {
 		return err
 	}
 	// A node that has just started only knows the current rooms now that it has committed something.
-	stillRunning, regionAllowed := r.active(), within(r.journal.Header().Regions, s.region)
-	if stillRunning || !regionAllowed {
-		release := func(job *transcribepb.Job) { job.Node = "" }
-		return s.advance(claim, release)
+	if j.active() || !blob.Within(j.header().Regions, s.region) {
+		return s.jobs.Release(s.ctx, id, claim)
 	}
-	return r.write(claim)
+	return j.write(claim)
 }
 
-// claim fails if the files have changed since the given revision.
-func (r *replica) claim(revision uint32) (*transcribepb.Job, error) {
-	s, reference := r.service, r.reference()
-	return s.updateJob(s.ctx, r.id, func(job *transcribepb.Job) error {
-		rewritten, summarising := job.Revision != revision, job.State == transcribepb.Job_SUMMARISING
-		if rewritten || summarising || !s.claimable(job) {
-			return errClaimed
+// claim fails if the files have changed since the given revision. Minutes go first, unless they wait for a rebuild.
+func (j *journal) claim(id string, revision uint32, rebuilding bool) (*transcribepb.Job, error) {
+	s, reference, h := j.service, j.reference(), proto.CloneOf(j.header())
+	h.Id, h.Minutes = id, h.Minutes && id == j.id
+	return s.jobs.Take(s.ctx, id, func(job *transcribepb.Job) (int64, error) {
+		if job.Revision != revision || job.State == transcribepb.Job_SUMMARISING && !rebuilding {
+			return 0, work.ErrClaimed
 		}
-		s.take(job)
-		job.Header, job.State = r.journal.Header(), transcribepb.Job_WRITING
-		job.VersionNs = s.parts.Files.NextVersion(job.Header.Room, r.id, job.VersionNs)
-		if job.Clock == nil {
-			job.Clock = reference
-		}
-		return nil
+		job.Header, job.State, job.Clock = h, transcribepb.Job_WRITING, cmp.Or(job.Clock, reference)
+		return s.parts.Files.NextVersion(h.Room, id, job.VersionNs), nil
 	})
 }
 
 // write stores the journal, merged with any earlier revision of the files.
-func (r *replica) write(claim *transcribepb.Job) error {
-	s, h := r.service, proto.CloneOf(claim.Header)
+func (j *journal) write(claim *transcribepb.Job) error {
+	s, h := j.service, proto.CloneOf(claim.Header)
 	stored, err := s.readTranscript(h)
 	switch {
-	case s.deleted(h, filespb.Kind_TRANSCRIPT), claim.Revision > 0 && status.Code(err) == codes.NotFound:
-		return s.advance(claim, func(job *transcribepb.Job) { job.State = transcribepb.Job_DONE })
-	case claim.Revision > 0 && err != nil: // before the first revision, no node has removed its journal
+	case s.deleted(h):
+		return s.jobs.Update(s.ctx, h.Id, claim, func(job *transcribepb.Job) { job.State = transcribepb.Job_DONE })
+	case err != nil && claim.Revision > 0 && !(journaled(claim) && j.lost(claim)):
 		return err
 	}
-	doc := r.compose(h, claim.Clock, stored)
+	doc := j.compose(h, claim, stored)
 	results, err := s.writeTranscript(fenceOf(claim), h, doc)
 	if err != nil {
 		return err
@@ -159,23 +161,27 @@ func (r *replica) write(claim *transcribepb.Job) error {
 		}
 	}
 	next := transcribepb.Job_DONE
-	if h.Minutes && len(minutes.LinesOf(doc)) > 0 && !s.deleted(h, filespb.Kind_MINUTES) {
+	if h.Minutes && len(doc.Segments) > 0 && !s.parts.Files.Deleted(draftOf(h, filespb.Kind_MINUTES, "md")) {
 		next = transcribepb.Job_SUMMARISING
 		s.markMinutes(h, claim.VersionNs, filespb.State_PENDING)
 	}
 	s.publish(transcriptReady, h, int64(claim.Revision), results...)
 	s.deps.Log.Info("transcript written", "transcript", h.Id, "room", h.Room, "segments", len(doc.Segments))
-	return s.advance(claim, func(job *transcribepb.Job) {
+	// What a node of v1.4.0 has written is in no segment. Files that are safe at once need none.
+	inSegments := stored == nil || transcript.New(h, j.draft.Utterances(), nil).Contains(stored.Utterances())
+	rebuildable := (claim.Revision == 0 || journaled(claim)) && inSegments && !s.Safe(h, filespb.Kind_TRANSCRIPT)
+	return s.jobs.Update(s.ctx, h.Id, claim, func(job *transcribepb.Job) {
 		job.Header, job.State, job.Revision = h, next, claim.Revision+1
+		if rebuildable {
+			job.JournaledRevision = job.Revision
+		}
 	})
 }
 
-// compose merges the journal with stored, which may be nil. It sets the start in h by the given clock.
-func (r *replica) compose(
-	h *transcribepb.Header, clock *transcribepb.Clock, stored *transcript.Document,
-) *transcript.Document {
-	recordings, utterances := r.service.recordingsOf(h), r.journal.Utterances()
-	utterances, h.StartedMs = transcript.Align(utterances, r.clocks(), clock, h.StartedMs)
+// compose merges the journal with stored, which may be nil. It sets the start in h by the claim's clock.
+func (j *journal) compose(h *transcribepb.Header, claim *transcribepb.Job, stored *transcript.Document) *transcript.Document {
+	recordings, utterances := j.service.recordingsOf(h), j.draft.Utterances()
+	utterances, h.StartedMs = transcript.Align(utterances, j.clocks(), claim.Clock, h.StartedMs)
 	if stored != nil {
 		utterances = stored.Merge(utterances) // the stored voices keep their numbers
 		if stored.Recording != "" {           // it may no longer be listed
@@ -185,8 +191,9 @@ func (r *replica) compose(
 		}
 	}
 	doc := transcript.New(h, voiceprint.Label(utterances), recordings)
-	doc.Truncated = r.journal.Full() || stored != nil && stored.Truncated
-	doc.Ended = r.service.now().Add(-time.Since(r.endedAt)).Truncate(time.Millisecond).UTC()
+	doc.Truncated = j.draft.Full() || stored != nil && stored.Truncated
+	doc.Ended = j.service.now().Add(-time.Since(j.endedAt)).Truncate(time.Millisecond).UTC()
+	doc.Revision = int(claim.Revision) // after a loss, so that later parts still reach a host's corrections
 	if stored != nil {
 		doc.Ended = stored.Ended // a node with a late part has also seen the end late
 		doc.Succeed(stored)

@@ -1,7 +1,6 @@
 package transcribe
 
 import (
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -12,14 +11,11 @@ var epoch = time.Unix(1e9, 0)
 
 // A room can stay open and silent for longer than a job is kept. Its transcript must still be written.
 func TestJournalExpiresFromTheEndOfItsTranscript(t *testing.T) {
-	j, err := openJournal(filepath.Join(t.TempDir(), "TX_1"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	j.Add(&transcribepb.Batch{Header: &transcribepb.Header{UpdatedMs: epoch.UnixMilli()}})
+	d := newDraft()
+	d.Add(&transcribepb.Batch{Header: &transcribepb.Header{UpdatedMs: epoch.UnixMilli()}})
 	now := epoch.Add(2 * jobKind.Life)
 	for seenRunning, want := range map[time.Duration]bool{time.Second: true, confirmationDelay: false} {
-		r := &replica{journal: j}
+		r := &journal{draft: d}
 		r.running.observe(true, now.Add(-seenRunning))
 		r.running.observe(true, now)
 		r.running.observe(false, now)

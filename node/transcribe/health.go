@@ -103,13 +103,13 @@ func (s *Service) problems() (out []*adminpb.Problem) {
 				"subtitles are more than %v late on %s, which uses %s", speechqueue.SlowAge, s.self, n.recognizer.name)
 		}
 	}
-	for _, r := range s.allReplicas() {
-		if err := r.problem.Load(); err != nil {
-			report("transcript_waiting", "", "transcript %s is waiting on %s: %v", r.id, s.self, *err)
+	for _, j := range s.allJournals() {
+		if err := j.problem.Load(); err != nil {
+			report("transcript_waiting", "", "transcript %s is waiting on %s: %v", j.id, s.self, *err)
 		}
 	}
-	for _, row := range s.jobs.Find(transcribepb.Job_MINUTES_FAILED.String()) {
-		if job := row.Value; job.Node == s.self && s.claimAge(job) < failureReportTime {
+	for _, row := range s.jobs.Table.Find(transcribepb.Job_MINUTES_FAILED.String()) {
+		if job := row.Value; job.Node == s.self && s.jobs.Age(job) < failureReportTime {
 			report("minutes_failed", "check the minutes model or the chat server with maille doctor, then retry them",
 				"the minutes of transcript %s failed on %s", row.ID, s.self)
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"maille/node/blob"
 	"maille/node/store"
 	transcribepb "maille/proto/transcribe"
 )
@@ -23,9 +24,9 @@ type jobRow = store.Row[*transcribepb.Job]
 // those that it cannot start, so that another node can. waiting is only for this function, and has the time since which
 // each job has lacked a node that can write it.
 func (s *Service) startMinutes(waiting map[string]time.Time) {
-	rows := s.jobs.Find(transcribepb.Job_SUMMARISING.String())
+	rows := s.jobs.Table.Find(transcribepb.Job_SUMMARISING.String())
 	// The nodes with the model may all be busy.
-	busy := slices.ContainsFunc(rows, func(row jobRow) bool { return !s.claimable(row.Value) })
+	busy := slices.ContainsFunc(rows, func(row jobRow) bool { return !s.jobs.Vacant(row.Value) })
 	for id := range waiting {
 		if busy || !slices.ContainsFunc(rows, func(row jobRow) bool { return row.ID == id }) {
 			delete(waiting, id)
@@ -33,7 +34,7 @@ func (s *Service) startMinutes(waiting map[string]time.Time) {
 	}
 	for _, row := range rows {
 		regions := row.Value.Header.GetRegions()
-		if !within(regions, s.region) || !s.claimable(row.Value) || s.isSummarising(row.ID) {
+		if !blob.Within(regions, s.region) || !s.jobs.Vacant(row.Value) || s.isSummarising(row.ID) {
 			continue
 		}
 		due := s.checkChat(regions) == nil
@@ -50,7 +51,7 @@ func (s *Service) startMinutes(waiting map[string]time.Time) {
 				s.summarise(row.ID)
 			})
 		case row.Value.Node == s.self: // without a quorum, the next pass retries
-			_ = s.updateSummary(s.listening, row.ID, func(job *transcribepb.Job) { job.Node = "" })
+			_ = s.jobs.Release(s.listening, row.ID, row.Value)
 		}
 	}
 }

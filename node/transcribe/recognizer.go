@@ -168,7 +168,7 @@ func (r *recognizer) retire(u *utterance, outcome string) {
 		u.record(transcribepb.Utterance_TRANSCRIBED, u.subtitles, nil)
 	}
 	r.service.metrics.utterances.WithLabelValues(outcome).Inc()
-	u.replica.release()
+	u.journal.Release()
 }
 
 func (r *recognizer) attempt(request *speechqueue.Request, b batch) {

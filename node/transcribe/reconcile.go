@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"maille/node/blob"
 	"maille/node/room"
 	meshpb "maille/proto/mesh"
 	transcribepb "maille/proto/transcribe"
@@ -56,7 +57,7 @@ func (s *Service) assignmentOf(name, sid string, unwatched bool) (a assignment, 
 	}
 	a = assignment{request: combine(dispatches), record: record, regions: record.Settings.GetAllowedRegions()}
 	a.Language = cmp.Or(a.Language, s.cfg.Language)
-	if within(a.regions, s.region) {
+	if blob.Within(a.regions, s.region) {
 		a.recognizer = s.recognizers[s.cfg.URLFor(s.region, a.regions)]
 	}
 	return a, true
@@ -70,7 +71,10 @@ func (a assignment) header(now time.Time) *transcribepb.Header {
 	}
 }
 
-// within reports whether a region limit, which may be empty, allows a region.
-func within(limit []string, region string) bool {
-	return len(limit) == 0 || slices.Contains(limit, region)
+// running returns the current header of a transcript, or nil if it has ended.
+func (s *Service) running(h *transcribepb.Header) *transcribepb.Header {
+	if a, ok := s.assignmentOf(h.Room, h.RoomSid, false); ok && a.transcriptID() == h.Id {
+		return a.header(s.now())
+	}
+	return nil
 }

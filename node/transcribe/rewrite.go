@@ -41,7 +41,7 @@ func (s *Service) RewriteMinutes(ctx context.Context, f *filespb.File) error {
 // queueMinutes leaves minutes to any node in the room's regions, unless they are being written or check fails.
 func (s *Service) queueMinutes(ctx context.Context, id string, check func(*transcribepb.Job) error) error {
 	queued := false
-	job, err := s.updateJob(ctx, id, func(job *transcribepb.Job) error {
+	job, err := s.jobs.Change(ctx, id, func(job *transcribepb.Job) error {
 		queued = false
 		if err := check(job); err != nil || job.State == transcribepb.Job_SUMMARISING {
 			return err

@@ -13,6 +13,7 @@ import (
 
 	"maille/node/agent"
 	"maille/node/api"
+	"maille/node/blob"
 	"maille/node/config"
 	"maille/node/feature"
 	"maille/node/files"
@@ -22,14 +23,19 @@ import (
 	"maille/node/store"
 	"maille/node/transcribe/document"
 	"maille/node/util/pause"
+	"maille/node/work"
 	"maille/proto/livekit"
 	transcribepb "maille/proto/transcribe"
 	"maille/relay/fault"
 )
 
+// maintainInterval is how soon a node retries an unreadable journal, and releases a claim that it cannot use.
+const maintainInterval = 10 * time.Second
+
 // Parts holds the other parts of the node that the feature uses.
 type Parts struct {
 	Agents *agent.Service
+	Blobs  *blob.Service
 	Files  *files.Service
 	// Rooms returns the rooms that are open on this node.
 	Rooms      func() []*room.Room
@@ -55,19 +61,20 @@ type Service struct {
 	// These fields are nil if no speech server is configured.
 	agent       *agent.Builtin
 	recognizers map[string]*recognizer // by URL
-	jobs        *store.Table[*transcribepb.Job]
+	jobs        *work.Committed[*transcribepb.Job]
+	space       *blob.Space
 	health      *store.Table[*transcribepb.Health]
 	progress    *store.Table[*transcribepb.Progress]
 	viewed      *store.Table[*timestamppb.Timestamp]
 
-	// Leave ends the sessions by canceling listening. Their last utterances and the replicas continue until ctx is done.
+	// Leave ends the sessions by canceling listening. Their last utterances and the journals continue until ctx is done.
 	ctx, listening        context.Context
 	cancel, stopListening context.CancelFunc
 	workers, listeners    sync.WaitGroup
 
 	mu          sync.Mutex // guards the fields below
 	sessions    map[*room.Room]*session
-	replicas    map[string]*replica // by transcript ID
+	journals    map[string]*journal // by transcript ID
 	summarising map[string]bool     // by transcript ID
 }
 
@@ -83,7 +90,7 @@ func New(d feature.Deps, p Parts) (*Service, error) {
 	s := &Service{
 		deps: d, parts: p, cfg: withEngine(d.Config), self: d.Cluster.Self(), region: d.Config.Region,
 		dir: filepath.Join(d.Config.DataDir, "transcripts"), metrics: NewMetrics(), unit: d.Faults.Unit(fault.AgentJob, nil),
-		sessions: make(map[*room.Room]*session), replicas: make(map[string]*replica), summarising: make(map[string]bool),
+		sessions: make(map[*room.Room]*session), journals: make(map[string]*journal), summarising: make(map[string]bool),
 	}
 	s.cfg.Minutes = withModel(d.Config)
 	s.dial = destination.InUnit(s.unit, d.Net.DialContext)
@@ -109,12 +116,11 @@ func New(d feature.Deps, p Parts) (*Service, error) {
 		}
 	}
 	s.agent = p.Agents.Reserve(s.cfg.Agent(), s.check)
-	s.jobs = store.NewTable(d.Store, jobKind, func(j *transcribepb.Job) []string { return []string{j.State.String()} })
+	s.jobs, s.space = openJobs(d), s.openSpace()
 	s.health = store.NewTable[*transcribepb.Health](d.Store, healthKind, nil)
 	s.progress = store.NewTable[*transcribepb.Progress](d.Store, progressKind, nil)
 	s.viewed = store.NewTable[*timestamppb.Timestamp](d.Store, viewedKind, nil)
-	replicateMethod.Serve(d.Cluster, s.serveReplicate)
-	fetchMethod.Serve(d.Cluster, s.serveFetch)
+	askMethod.Serve(d.Cluster, s.answerAsk)
 	p.Files.OnRetry(s.retryMinutes)
 	d.Metrics(s.metrics)
 	d.Problems(s.problems)
@@ -126,7 +132,7 @@ func (s *Service) Start() {
 	if !s.cfg.Enabled() {
 		return
 	}
-	s.loadReplicas()
+	s.deps.Faults.Loop(s.ctx, &s.workers, "unfinished transcripts", s.maintain)
 	for _, r := range s.recognizers {
 		s.deps.Faults.Loop(s.ctx, &s.workers, "speech requests", r.run)
 	}
@@ -143,28 +149,36 @@ func (s *Service) Start() {
 	})
 }
 
+func (s *Service) maintain() {
+	for resumed := false; ; {
+		if !resumed {
+			err := s.resume()
+			if resumed = err == nil; !resumed {
+				s.deps.Log.Warn("failed to read unfinished transcripts", "err", err)
+			}
+		}
+		if !pause.For(s.ctx, maintainInterval) {
+			return
+		}
+		s.releaseOrphans()
+	}
+}
+
 // Drain waits until the node's backlog is transcribed and copied to other nodes. Sessions move with their participants.
 func (s *Service) Drain(ctx context.Context, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	for !s.settled() {
-		if !pause.For(ctx, reconcileInterval) {
-			return
-		}
+	for s.storing() && pause.For(ctx, reconcileInterval) {
 	}
+	s.Flush(ctx)
 }
 
 // Undrain implements feature.Drainer.
 func (s *Service) Undrain() {}
 
-// settled reports whether the node could stop without leaving a gap in a transcript.
-func (s *Service) settled() bool {
-	for _, r := range s.recognizers {
-		if r.storing() {
-			return false
-		}
-	}
-	return !slices.ContainsFunc(s.allReplicas(), (*replica).unreplicated)
+// storing reports whether a transcript is waiting for a speech server.
+func (s *Service) storing() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.recognizers)), (*recognizer).storing)
 }
 
 // Leave ends the utterances in progress.
@@ -178,7 +192,7 @@ func (s *Service) Close() error {
 	s.Leave()
 	s.listeners.Wait()
 	s.Drain(s.ctx, closeTimeout)
-	s.mu.Lock() // no replica starts after this
+	s.mu.Lock() // no journal opens after this
 	s.cancel()
 	s.mu.Unlock()
 	s.workers.Wait()

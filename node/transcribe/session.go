@@ -45,7 +45,7 @@ type session struct {
 	language    string
 	prompt      string
 	promptAt    time.Time
-	replica     *replica // nil if nothing is stored
+	journal     *journal // nil if nothing is stored
 	notice      notice   // the last one sent
 	report      healthReport
 }
@@ -113,11 +113,11 @@ func (n *session) follow() bool {
 	n.updatePrompt(time.Now())
 	abilities := &n.service.abilities
 	n.announce(notice{State: n.roomState(), Options: a.Options, Abilities: abilities, showRecording: a.showRecording})
-	if n.recognizer != nil && a.transcriptID() != n.replica.transcriptID() {
+	if n.recognizer != nil && a.transcriptID() != n.journal.ID() {
 		n.cut() // an utterance is stored entirely or not at all
-		n.replica.release()
-		if n.replica = nil; a.Transcript {
-			n.replica = n.service.acquireForSession(a.header(n.service.now()))
+		n.journal.Release()
+		if n.journal = nil; a.Transcript {
+			n.journal = n.service.Open(a.header(n.service.now()))
 		}
 	}
 	return true
@@ -221,7 +221,7 @@ func (m *microphone) endUtterance() {
 
 // close leaves the last utterances with the recognizer, which outlives the session.
 func (n *session) close() {
-	defer n.replica.release()
+	defer n.journal.Release()
 	n.detachAll()
 	_ = n.unit.Do(n.read)
 	for _, m := range n.microphones { // only after a panic

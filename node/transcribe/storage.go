@@ -83,11 +83,9 @@ func (s *Service) readTranscript(h *transcribepb.Header) (*transcript.Document, 
 	return transcript.Parse(data)
 }
 
-// deleted reports whether a host has deleted the original of a transcript or of its minutes, or their meeting.
-func (s *Service) deleted(h *transcribepb.Header, kind filespb.Kind) bool {
-	d := draftOf(h, kind, "json")
-	d.Group = files.Original.Of(d.Group)
-	return s.parts.Files.Deleted(d)
+// deleted reports whether a host has deleted a transcript, or its meeting.
+func (s *Service) deleted(h *transcribepb.Header) bool {
+	return s.parts.Files.Deleted(draftOf(h, filespb.Kind_TRANSCRIPT, "json"))
 }
 
 func (s *Service) markMinutes(h *transcribepb.Header, version int64, state filespb.State) {
@@ -97,11 +95,6 @@ func (s *Service) markMinutes(h *transcribepb.Header, version int64, state files
 	if err != nil && !errors.Is(err, files.ErrSuperseded) && !errors.Is(err, files.ErrDeleted) {
 		s.deps.Log.Warn("failed to list the minutes of a transcript", "transcript", h.Id, "err", err)
 	}
-}
-
-// listedMinutes returns the index entry of the minutes, in any state, or nil.
-func (s *Service) listedMinutes(h *transcribepb.Header) *filespb.File {
-	return s.parts.Files.Listed(draftOf(h, filespb.Kind_MINUTES, "md"))
 }
 
 // recordingsOf returns the files of the meeting's recordings.

@@ -14,6 +14,7 @@ import (
 	"maille/node/transcribe/minutes"
 	"maille/node/transcribe/transcript"
 	"maille/node/util/pause"
+	"maille/node/work"
 	filespb "maille/proto/files"
 	"maille/proto/livekit"
 	transcribepb "maille/proto/transcribe"
@@ -25,6 +26,9 @@ const (
 	minutesTimeout = 24 * time.Hour
 	// superviseInterval is how soon a node stops a request whose answer is no longer needed.
 	superviseInterval = time.Minute
+	// copyTimeout is how long finished minutes wait for their second copy, which normally takes under a second.
+	copyTimeout  = time.Minute
+	copyInterval = 100 * time.Millisecond
 )
 
 var (
@@ -34,13 +38,21 @@ var (
 
 // summarise leaves the job for a later pass, or another node, if it is interrupted or has no quorum.
 func (s *Service) summarise(id string) {
-	claim, err := s.updateJob(s.ctx, id, func(job *transcribepb.Job) error {
-		if job.State != transcribepb.Job_SUMMARISING || !s.claimable(job) {
-			return errClaimed
+	if job, _ := s.jobs.Table.Get(id); s.Rebuilding(job) {
+		if job.Node == s.self {
+			_ = s.jobs.Release(s.ctx, id, job)
 		}
-		s.take(job)
-		job.VersionNs = s.minutesVersion(job)
-		return nil
+		return
+	}
+	// The term stays close to the time at which the minutes were queued, so they never replace what a host has edited since.
+	claim, err := s.jobs.Take(s.ctx, id, func(job *transcribepb.Job) (term int64, err error) {
+		if job.State != transcribepb.Job_SUMMARISING {
+			return 0, work.ErrClaimed
+		}
+		if job.VersionNs == 0 { // v1.3.0 has stored it
+			term = s.parts.Files.NextVersion(job.Header.Room, id, 0)
+		}
+		return term, nil
 	})
 	if err != nil {
 		return
@@ -54,35 +66,19 @@ func (s *Service) summarise(id string) {
 		s.publish(minutesReady, h, int64(claim.Revision), results...)
 	}
 	if err == nil || errors.Is(err, errObsolete) {
-		_ = s.updateSummary(s.ctx, id, func(job *transcribepb.Job) { job.State = transcribepb.Job_DONE })
+		_ = s.jobs.Update(s.ctx, id, claim, func(job *transcribepb.Job) { job.State = transcribepb.Job_DONE })
 		return
 	}
 	if s.ctx.Err() != nil {
 		return
 	}
-	// The state changes first, so that whoever learns of the failure can retry. The problem is reported from ClaimedMs.
-	fail := func(job *transcribepb.Job) {
-		job.State, job.ClaimedMs = transcribepb.Job_MINUTES_FAILED, s.now().UnixMilli()
-	}
-	if s.updateSummary(s.ctx, id, fail) != nil {
+	// The state changes first, so that whoever learns of the failure can retry.
+	if s.jobs.Update(s.ctx, id, claim, func(job *transcribepb.Job) { job.State = transcribepb.Job_MINUTES_FAILED }) != nil {
 		return
 	}
 	s.deps.Log.Warn("failed to write minutes; the transcript is stored", "transcript", id, "room", h.Room, "err", err)
 	s.markMinutes(h, claim.VersionNs, filespb.State_FAILED)
 	s.publish(minutesFailed, h, claim.ClaimedMs)
-}
-
-// minutesVersion returns the version for a claim to minutes. It stays close to the time at which they were queued, so
-// that they never replace what a host has edited since.
-func (s *Service) minutesVersion(job *transcribepb.Job) int64 {
-	version := job.VersionNs
-	if f := s.listedMinutes(job.Header); f != nil && f.Path == "" { // v1.3.0 queues them without a version
-		version = max(version, f.WrittenNs)
-	}
-	if version == 0 {
-		return s.parts.Files.NextVersion(job.Header.Room, job.Header.Id, 0)
-	}
-	return version + 1
 }
 
 func (s *Service) writeMinutes(claim *transcribepb.Job) ([]*livekit.FileInfo, error) {
@@ -91,10 +87,9 @@ func (s *Service) writeMinutes(claim *transcribepb.Job) ([]*livekit.FileInfo, er
 		return nil, err
 	}
 	progress := new(latestProgress)
-	listed := s.listedMinutes(h) != nil
-	deleted := func() bool { // v1.3.0 deletes pending minutes without a tombstone
-		return s.deleted(h, filespb.Kind_MINUTES) || listed && s.listedMinutes(h) == nil
-	}
+	pending := draftOf(h, filespb.Kind_MINUTES, "md")
+	pending.Version = claim.VersionNs
+	deleted := func() bool { return s.parts.Files.Deleted(pending) }
 	if deleted() {
 		return nil, errObsolete
 	}
@@ -105,7 +100,7 @@ func (s *Service) writeMinutes(claim *transcribepb.Job) ([]*livekit.FileInfo, er
 	defer cancel()
 	s.unit.Go(&helpers, func() { s.shareProgress(ctx, h.Id, progress) })
 	s.unit.Go(&helpers, func() {
-		s.supervise(ctx, h.Id, deleted)
+		s.supervise(ctx, claim, deleted)
 		cancel()
 	})
 
@@ -127,14 +122,25 @@ func (s *Service) writeMinutes(claim *transcribepb.Job) ([]*livekit.FileInfo, er
 	if refused || results == nil && deleted() {
 		return nil, errObsolete
 	}
+	if err == nil {
+		s.awaitCopies(ctx, h)
+	}
 	return results, err
 }
 
+// awaitCopies keeps the job open, so that another node writes the minutes again if their only copy is lost.
+func (s *Service) awaitCopies(ctx context.Context, h *transcribepb.Header) {
+	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
+	defer cancel()
+	for !s.Safe(h, filespb.Kind_MINUTES) && pause.For(ctx, copyInterval) {
+	}
+}
+
 // supervise keeps this node's claim to minutes. It returns when ctx is done, or when they are no longer needed.
-func (s *Service) supervise(ctx context.Context, id string, deleted func() bool) {
+func (s *Service) supervise(ctx context.Context, claim *transcribepb.Job, deleted func() bool) {
 	for pause.For(ctx, superviseInterval) {
-		err := s.renewClaim(ctx, id) // without a quorum, the next pass retries
-		if errors.Is(err, errClaimed) || deleted() {
+		err := s.jobs.Renew(ctx, claim.Header.Id, claim) // without a quorum, the next pass retries
+		if errors.Is(err, work.ErrClaimed) || deleted() {
 			return
 		}
 	}

@@ -3,7 +3,6 @@ package transcribe
 import (
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"maille/node/room/sid"
@@ -20,7 +19,7 @@ type utterance struct {
 	ticket *speechqueue.Ticket // guarded by the recognizer's mutex
 
 	session  *session
-	replica  *replica // nil if the utterance is not stored
+	journal  *journal // nil if the utterance is not stored
 	speaker  *speaker
 	id, name string
 	track    string
@@ -39,11 +38,11 @@ type utterance struct {
 func (n *session) startUtterance(m *microphone, first segment.Chunk) *utterance {
 	name, noisy, shared := m.speaker.describe()
 	u := &utterance{
-		speech: &speech{start: first.Start}, session: n, replica: n.replica, speaker: m.speaker, id: sid.New("SG_"),
+		speech: &speech{start: first.Start}, session: n, journal: n.journal, speaker: m.speaker, id: sid.New("SG_"),
 		name: name, track: string(m.track.ID()), language: n.language, prompt: n.prompt, shared: shared,
 		spoken: first.Start,
 	}
-	u.replica.retain()
+	u.journal.Retain()
 	u.record(transcribepb.Utterance_STARTED, asr.Result{}, nil)
 	u.audio.Append(first.PCM)
 	n.noteOverlaps(u)
@@ -53,7 +52,7 @@ func (n *session) startUtterance(m *microphone, first segment.Chunk) *utterance 
 	return u
 }
 
-func (u *utterance) stored() bool { return u.replica != nil }
+func (u *utterance) stored() bool { return u.journal != nil }
 
 func (u *utterance) append(pcm []int16) {
 	before := u.duration()
@@ -79,16 +78,15 @@ func (u *utterance) record(state transcribepb.Utterance_State, result asr.Result
 	if !u.stored() {
 		return
 	}
-	clock := u.replica.clock
-	at := func(offset time.Duration) int64 { return clock.at(u.start).Add(offset).UnixMilli() }
+	at := func(offset time.Duration) int64 { return u.journal.UnixMilli(u.start.Add(offset)) }
 	entry := &transcribepb.Utterance{
 		Id: u.id, State: state, Identity: u.speaker.identity, Name: u.name, StartMs: at(0), EndMs: at(u.duration()),
-		Language: u.languageTag(result.Language), Clock: clock.id,
+		Language: u.languageTag(result.Language),
 	}
 	for _, s := range result.Segments {
 		turn := &transcribepb.Turn{StartMs: at(s.Start), EndMs: at(s.End), Voice: voiceByLabel[s.Speaker], Text: s.Text}
 		if s.Missing {
-			turn.Missing, turn.Text = true, strings.TrimSpace(skipMark)
+			turn.Missing, turn.Text = true, ""
 		}
 		if p := s.Print; p != nil {
 			turn.Print = &transcribepb.VoicePrint{
@@ -97,7 +95,7 @@ func (u *utterance) record(state transcribepb.Utterance_State, result asr.Result
 		}
 		entry.Turns = append(entry.Turns, turn)
 	}
-	u.replica.add(&transcribepb.Batch{Utterances: []*transcribepb.Utterance{entry}})
+	u.journal.Add(entry)
 }
 
 // languageTag returns the room's tag, which may name a region, unless a result is in another language.

@@ -1,2 +1,2 @@
-// Package transcribepb contains the messages with which nodes replicate and finish transcripts.
+// Package transcribepb contains the messages with which nodes store and finish transcripts.
 package transcribepb

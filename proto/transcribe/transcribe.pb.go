@@ -121,7 +121,7 @@ func (x Job_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Job_State.Descriptor instead.
 func (Job_State) EnumDescriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{9, 0}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{8, 0}
 }
 
 type Health_State int32
@@ -170,7 +170,7 @@ func (x Health_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Health_State.Descriptor instead.
 func (Health_State) EnumDescriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{10, 0}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{9, 0}
 }
 
 type Progress_Stage int32
@@ -219,7 +219,7 @@ func (x Progress_Stage) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Progress_Stage.Descriptor instead.
 func (Progress_Stage) EnumDescriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{11, 0}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{10, 0}
 }
 
 // Describes a transcript. It contains nothing that was said.
@@ -516,7 +516,7 @@ type Turn struct {
 	Speaker       string                 `protobuf:"bytes,3,opt,name=speaker,proto3" json:"speaker,omitempty"` // the speech server's label, which only 747d563f stores
 	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
 	Voice         string                 `protobuf:"bytes,5,opt,name=voice,proto3" json:"voice,omitempty"`      // SET/NUMBER; one person can have a number in several sets
-	Missing       bool                   `protobuf:"varint,6,opt,name=missing,proto3" json:"missing,omitempty"` // speech that was not understood; its text is only a mark for v1.2.0, which lacks this field
+	Missing       bool                   `protobuf:"varint,6,opt,name=missing,proto3" json:"missing,omitempty"` // speech that was not understood; its text is ignored
 	Print         *VoicePrint            `protobuf:"bytes,7,opt,name=print,proto3" json:"print,omitempty"`      // replaced by voice when the transcript is written
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -662,7 +662,7 @@ func (x *VoicePrint) GetSpeaker() uint32 {
 	return 0
 }
 
-// A part of a transcript: one record of a journal file, or one replication request.
+// One record of a journal's segment.
 type Batch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Header        *Header                `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
@@ -723,28 +723,28 @@ func (x *Batch) GetClocks() []*Clock {
 	return nil
 }
 
-type ReplicateResponse struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// Changes when the node reopens the journal. The sender then starts again from the beginning.
-	Instance      string `protobuf:"bytes,1,opt,name=instance,proto3" json:"instance,omitempty"`
+// Asks a node whether a transcript's files should wait for it.
+type JournalRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ReplicateResponse) Reset() {
-	*x = ReplicateResponse{}
+func (x *JournalRequest) Reset() {
+	*x = JournalRequest{}
 	mi := &file_transcribe_transcribe_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ReplicateResponse) String() string {
+func (x *JournalRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ReplicateResponse) ProtoMessage() {}
+func (*JournalRequest) ProtoMessage() {}
 
-func (x *ReplicateResponse) ProtoReflect() protoreflect.Message {
+func (x *JournalRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_transcribe_transcribe_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -756,100 +756,41 @@ func (x *ReplicateResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ReplicateResponse.ProtoReflect.Descriptor instead.
-func (*ReplicateResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use JournalRequest.ProtoReflect.Descriptor instead.
+func (*JournalRequest) Descriptor() ([]byte, []int) {
 	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *ReplicateResponse) GetInstance() string {
-	if x != nil {
-		return x.Instance
-	}
-	return ""
-}
-
-type FetchRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Offset        uint32                 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"` // number of utterances to skip
-	Region        string                 `protobuf:"bytes,3,opt,name=region,proto3" json:"region,omitempty"`  // of the calling node
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *FetchRequest) Reset() {
-	*x = FetchRequest{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[7]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *FetchRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*FetchRequest) ProtoMessage() {}
-
-func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[7]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
-func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{7}
-}
-
-func (x *FetchRequest) GetId() string {
+func (x *JournalRequest) GetId() string {
 	if x != nil {
 		return x.Id
 	}
 	return ""
 }
 
-func (x *FetchRequest) GetOffset() uint32 {
-	if x != nil {
-		return x.Offset
-	}
-	return 0
-}
-
-func (x *FetchRequest) GetRegion() string {
-	if x != nil {
-		return x.Region
-	}
-	return ""
-}
-
-type FetchResponse struct {
+type JournalResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Batch         *Batch                 `protobuf:"bytes,1,opt,name=batch,proto3" json:"batch,omitempty"` // absent while the node is still transcribing; without utterances at the end
+	Header        *Header                `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`    // the latest that the node knows
+	Writing       bool                   `protobuf:"varint,2,opt,name=writing,proto3" json:"writing,omitempty"` // it may still add to its segments
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *FetchResponse) Reset() {
-	*x = FetchResponse{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[8]
+func (x *JournalResponse) Reset() {
+	*x = JournalResponse{}
+	mi := &file_transcribe_transcribe_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *FetchResponse) String() string {
+func (x *JournalResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*FetchResponse) ProtoMessage() {}
+func (*JournalResponse) ProtoMessage() {}
 
-func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[8]
+func (x *JournalResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_transcribe_transcribe_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -860,36 +801,46 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
-func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{8}
+// Deprecated: Use JournalResponse.ProtoReflect.Descriptor instead.
+func (*JournalResponse) Descriptor() ([]byte, []int) {
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{7}
 }
 
-func (x *FetchResponse) GetBatch() *Batch {
+func (x *JournalResponse) GetHeader() *Header {
 	if x != nil {
-		return x.Batch
+		return x.Header
 	}
 	return nil
 }
 
+func (x *JournalResponse) GetWriting() bool {
+	if x != nil {
+		return x.Writing
+	}
+	return false
+}
+
 // The state of an ended transcript, in the store.
 type Job struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Header        *Header                `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
-	State         Job_State              `protobuf:"varint,2,opt,name=state,proto3,enum=maille.transcribe.Job_State" json:"state,omitempty"`
-	Node          string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"` // does the work; empty if any node may claim it
-	ClaimedMs     int64                  `protobuf:"varint,4,opt,name=claimed_ms,json=claimedMs,proto3" json:"claimed_ms,omitempty"`
-	Revision      uint32                 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`                    // how often the files have been written
-	VersionNs     int64                  `protobuf:"varint,6,opt,name=version_ns,json=versionNs,proto3" json:"version_ns,omitempty"` // of the files that the latest claim writes; it increases with each claim
-	Contested     bool                   `protobuf:"varint,7,opt,name=contested,proto3" json:"contested,omitempty"`                  // the job was taken from a node that may still write
-	Clock         *Clock                 `protobuf:"bytes,8,opt,name=clock,proto3" json:"clock,omitempty"`                           // dates the files; it is chosen by the first claim
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Header    *Header                `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	State     Job_State              `protobuf:"varint,2,opt,name=state,proto3,enum=maille.transcribe.Job_State" json:"state,omitempty"`
+	Node      string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"` // does the work; empty if any node may claim it
+	ClaimedMs int64                  `protobuf:"varint,4,opt,name=claimed_ms,json=claimedMs,proto3" json:"claimed_ms,omitempty"`
+	Revision  uint32                 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`                    // how often the files have been written
+	VersionNs int64                  `protobuf:"varint,6,opt,name=version_ns,json=versionNs,proto3" json:"version_ns,omitempty"` // the term of the latest claim, and the version of the files that it writes
+	Contested bool                   `protobuf:"varint,7,opt,name=contested,proto3" json:"contested,omitempty"`                  // the job was taken from a node that may still write
+	Clock     *Clock                 `protobuf:"bytes,8,opt,name=clock,proto3" json:"clock,omitempty"`                           // dates the files; it is chosen by the first claim
+	// Equals revision while the segments still have everything that is in the files, and can therefore replace them.
+	// v1.4.0, which keeps no segments, only raises revision.
+	JournaledRevision uint32 `protobuf:"varint,9,opt,name=journaled_revision,json=journaledRevision,proto3" json:"journaled_revision,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[9]
+	mi := &file_transcribe_transcribe_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -901,7 +852,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[9]
+	mi := &file_transcribe_transcribe_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -914,7 +865,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{9}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Job) GetHeader() *Header {
@@ -973,6 +924,13 @@ func (x *Job) GetClock() *Clock {
 	return nil
 }
 
+func (x *Job) GetJournaledRevision() uint32 {
+	if x != nil {
+		return x.JournaledRevision
+	}
+	return 0
+}
+
 // One node's report that a room's subtitles are impaired.
 type Health struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -983,7 +941,7 @@ type Health struct {
 
 func (x *Health) Reset() {
 	*x = Health{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[10]
+	mi := &file_transcribe_transcribe_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -995,7 +953,7 @@ func (x *Health) String() string {
 func (*Health) ProtoMessage() {}
 
 func (x *Health) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[10]
+	mi := &file_transcribe_transcribe_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1008,7 +966,7 @@ func (x *Health) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Health.ProtoReflect.Descriptor instead.
 func (*Health) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{10}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Health) GetState() Health_State {
@@ -1032,7 +990,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[11]
+	mi := &file_transcribe_transcribe_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1044,7 +1002,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[11]
+	mi := &file_transcribe_transcribe_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1057,7 +1015,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{11}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Progress) GetStage() Progress_Stage {
@@ -1106,7 +1064,7 @@ type RetryMinutesRequest struct {
 
 func (x *RetryMinutesRequest) Reset() {
 	*x = RetryMinutesRequest{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[12]
+	mi := &file_transcribe_transcribe_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1118,7 +1076,7 @@ func (x *RetryMinutesRequest) String() string {
 func (*RetryMinutesRequest) ProtoMessage() {}
 
 func (x *RetryMinutesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[12]
+	mi := &file_transcribe_transcribe_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1131,7 +1089,7 @@ func (x *RetryMinutesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryMinutesRequest.ProtoReflect.Descriptor instead.
 func (*RetryMinutesRequest) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{12}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RetryMinutesRequest) GetRoom() string {
@@ -1156,7 +1114,7 @@ type RetryMinutesResponse struct {
 
 func (x *RetryMinutesResponse) Reset() {
 	*x = RetryMinutesResponse{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[13]
+	mi := &file_transcribe_transcribe_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1168,7 +1126,7 @@ func (x *RetryMinutesResponse) String() string {
 func (*RetryMinutesResponse) ProtoMessage() {}
 
 func (x *RetryMinutesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[13]
+	mi := &file_transcribe_transcribe_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1181,7 +1139,7 @@ func (x *RetryMinutesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryMinutesResponse.ProtoReflect.Descriptor instead.
 func (*RetryMinutesResponse) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{13}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{12}
 }
 
 var File_transcribe_transcribe_proto protoreflect.FileDescriptor
@@ -1242,15 +1200,12 @@ const file_transcribe_transcribe_proto_rawDesc = "" +
 	"\n" +
 	"utterances\x18\x02 \x03(\v2\x1c.maille.transcribe.UtteranceR\n" +
 	"utterances\x120\n" +
-	"\x06clocks\x18\x03 \x03(\v2\x18.maille.transcribe.ClockR\x06clocks\"/\n" +
-	"\x11ReplicateResponse\x12\x1a\n" +
-	"\binstance\x18\x01 \x01(\tR\binstance\"N\n" +
-	"\fFetchRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
-	"\x06offset\x18\x02 \x01(\rR\x06offset\x12\x16\n" +
-	"\x06region\x18\x03 \x01(\tR\x06region\"?\n" +
-	"\rFetchResponse\x12.\n" +
-	"\x05batch\x18\x01 \x01(\v2\x18.maille.transcribe.BatchR\x05batch\"\xed\x02\n" +
+	"\x06clocks\x18\x03 \x03(\v2\x18.maille.transcribe.ClockR\x06clocks\" \n" +
+	"\x0eJournalRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"^\n" +
+	"\x0fJournalResponse\x121\n" +
+	"\x06header\x18\x01 \x01(\v2\x19.maille.transcribe.HeaderR\x06header\x12\x18\n" +
+	"\awriting\x18\x02 \x01(\bR\awriting\"\x9c\x03\n" +
 	"\x03Job\x121\n" +
 	"\x06header\x18\x01 \x01(\v2\x19.maille.transcribe.HeaderR\x06header\x122\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1c.maille.transcribe.Job.StateR\x05state\x12\x12\n" +
@@ -1261,7 +1216,8 @@ const file_transcribe_transcribe_proto_rawDesc = "" +
 	"\n" +
 	"version_ns\x18\x06 \x01(\x03R\tversionNs\x12\x1c\n" +
 	"\tcontested\x18\a \x01(\bR\tcontested\x12.\n" +
-	"\x05clock\x18\b \x01(\v2\x18.maille.transcribe.ClockR\x05clock\"C\n" +
+	"\x05clock\x18\b \x01(\v2\x18.maille.transcribe.ClockR\x05clock\x12-\n" +
+	"\x12journaled_revision\x18\t \x01(\rR\x11journaledRevision\"C\n" +
 	"\x05State\x12\v\n" +
 	"\aWRITING\x10\x00\x12\x0f\n" +
 	"\vSUMMARISING\x10\x01\x12\b\n" +
@@ -1301,7 +1257,7 @@ func file_transcribe_transcribe_proto_rawDescGZIP() []byte {
 }
 
 var file_transcribe_transcribe_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_transcribe_transcribe_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_transcribe_transcribe_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_transcribe_transcribe_proto_goTypes = []any{
 	(Utterance_State)(0),         // 0: maille.transcribe.Utterance.State
 	(Job_State)(0),               // 1: maille.transcribe.Job.State
@@ -1313,25 +1269,24 @@ var file_transcribe_transcribe_proto_goTypes = []any{
 	(*Turn)(nil),                 // 7: maille.transcribe.Turn
 	(*VoicePrint)(nil),           // 8: maille.transcribe.VoicePrint
 	(*Batch)(nil),                // 9: maille.transcribe.Batch
-	(*ReplicateResponse)(nil),    // 10: maille.transcribe.ReplicateResponse
-	(*FetchRequest)(nil),         // 11: maille.transcribe.FetchRequest
-	(*FetchResponse)(nil),        // 12: maille.transcribe.FetchResponse
-	(*Job)(nil),                  // 13: maille.transcribe.Job
-	(*Health)(nil),               // 14: maille.transcribe.Health
-	(*Progress)(nil),             // 15: maille.transcribe.Progress
-	(*RetryMinutesRequest)(nil),  // 16: maille.transcribe.RetryMinutesRequest
-	(*RetryMinutesResponse)(nil), // 17: maille.transcribe.RetryMinutesResponse
-	nil,                          // 18: maille.transcribe.Clock.AheadMsEntry
+	(*JournalRequest)(nil),       // 10: maille.transcribe.JournalRequest
+	(*JournalResponse)(nil),      // 11: maille.transcribe.JournalResponse
+	(*Job)(nil),                  // 12: maille.transcribe.Job
+	(*Health)(nil),               // 13: maille.transcribe.Health
+	(*Progress)(nil),             // 14: maille.transcribe.Progress
+	(*RetryMinutesRequest)(nil),  // 15: maille.transcribe.RetryMinutesRequest
+	(*RetryMinutesResponse)(nil), // 16: maille.transcribe.RetryMinutesResponse
+	nil,                          // 17: maille.transcribe.Clock.AheadMsEntry
 }
 var file_transcribe_transcribe_proto_depIdxs = []int32{
 	0,  // 0: maille.transcribe.Utterance.state:type_name -> maille.transcribe.Utterance.State
 	7,  // 1: maille.transcribe.Utterance.turns:type_name -> maille.transcribe.Turn
-	18, // 2: maille.transcribe.Clock.ahead_ms:type_name -> maille.transcribe.Clock.AheadMsEntry
+	17, // 2: maille.transcribe.Clock.ahead_ms:type_name -> maille.transcribe.Clock.AheadMsEntry
 	8,  // 3: maille.transcribe.Turn.print:type_name -> maille.transcribe.VoicePrint
 	4,  // 4: maille.transcribe.Batch.header:type_name -> maille.transcribe.Header
 	5,  // 5: maille.transcribe.Batch.utterances:type_name -> maille.transcribe.Utterance
 	6,  // 6: maille.transcribe.Batch.clocks:type_name -> maille.transcribe.Clock
-	9,  // 7: maille.transcribe.FetchResponse.batch:type_name -> maille.transcribe.Batch
+	4,  // 7: maille.transcribe.JournalResponse.header:type_name -> maille.transcribe.Header
 	4,  // 8: maille.transcribe.Job.header:type_name -> maille.transcribe.Header
 	1,  // 9: maille.transcribe.Job.state:type_name -> maille.transcribe.Job.State
 	6,  // 10: maille.transcribe.Job.clock:type_name -> maille.transcribe.Clock
@@ -1355,7 +1310,7 @@ func file_transcribe_transcribe_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_transcribe_transcribe_proto_rawDesc), len(file_transcribe_transcribe_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   15,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
