@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"maille/node/config"
-	"maille/node/transcribe/installer"
+	"maille/node/models/installer"
 )
 
 // failingModel installs a server that only notes that it was started, because virtual time is frozen while a process

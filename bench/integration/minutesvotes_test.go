@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maille/node/transcribe/document"
+	"maille/node/document"
 	"maille/proto/livekit"
 )
 

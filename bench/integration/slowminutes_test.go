@@ -15,7 +15,7 @@ import (
 	"maille/bench/fasttest"
 	"maille/node/config"
 	"maille/node/meet/recordings"
-	"maille/node/transcribe/minutes"
+	"maille/node/minutes/drafting"
 	"maille/proto/livekit"
 )
 
@@ -69,11 +69,11 @@ func startSlowMinutes(t *testing.T, nodes ...string) (*speechCluster, *slowChat,
 }
 
 // minutesProgress returns the progress that a node lists for each item that has any.
-func (v *visitor) minutesProgress(node string) map[string]minutes.Progress {
+func (v *visitor) minutesProgress(node string) map[string]drafting.Progress {
 	v.node = node
 	var listed struct{ Items []recordings.Item }
 	check(v.c.t, json.Unmarshal([]byte(v.download("/m/api/meetings/"+v.id+"/files")), &listed))
-	found := make(map[string]minutes.Progress)
+	found := make(map[string]drafting.Progress)
 	for _, item := range listed.Items {
 		if item.Progress != nil {
 			found[item.ID] = *item.Progress
@@ -89,7 +89,7 @@ func TestEveryNodeShowsTheProgressOfMinutes(t *testing.T) {
 		expect := func(suffix string, words int, waiting bool) {
 			t.Helper()
 			time.Sleep(5 * time.Second)
-			want := minutes.Progress{Stage: minutes.Notes, Part: 1, Parts: 1, Words: words, Waiting: waiting}
+			want := drafting.Progress{Stage: drafting.Notes, Part: 1, Parts: 1, Words: words, Waiting: waiting}
 			for _, node := range nodes {
 				found := host.minutesProgress(node)
 				for id, got := range found {

@@ -21,8 +21,8 @@ import (
 	"maille/bench/load/client"
 	"maille/node"
 	"maille/node/config"
-	"maille/node/transcribe/segment/segmenttest"
-	document "maille/node/transcribe/transcript"
+	"maille/node/subtitles/segment/segmenttest"
+	document "maille/node/transcripts/transcript"
 	"maille/proto/livekit"
 )
 

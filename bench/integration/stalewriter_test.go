@@ -20,7 +20,7 @@ import (
 	"maille/bench/fasttest"
 	"maille/node/config"
 	"maille/node/meet/recordings"
-	document "maille/node/transcribe/transcript"
+	document "maille/node/transcripts/transcript"
 	"maille/proto/livekit"
 )
 

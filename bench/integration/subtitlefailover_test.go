@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"maille/bench/fasttest"
-	document "maille/node/transcribe/transcript"
+	document "maille/node/transcripts/transcript"
 	"maille/proto/livekit"
 )
 

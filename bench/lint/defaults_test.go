@@ -25,7 +25,7 @@ var defaultSources = map[string]string{
 	"limit.subscription_limit_video":        "node/rtc: MaxSubscriptions",
 	"sip.pin_hook.pin_length":               "node/config: defaultHookPINLength",
 	"transcribe.concurrency":                "node/transcribe: DefaultConcurrency, engineConcurrency",
-	"transcribe.minutes.context_tokens":     "node/transcribe/minutes: defaultContextTokens",
+	"transcribe.minutes.context_tokens":     "node/minutes/drafting: defaultContextTokens",
 }
 
 func TestDefaults(t *testing.T) {

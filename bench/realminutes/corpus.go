@@ -8,12 +8,12 @@ import (
 	"strconv"
 	"strings"
 
-	"maille/node/transcribe/minutes"
-	"maille/node/transcribe/transcript"
+	"maille/node/minutes/drafting"
+	"maille/node/transcripts/transcript"
 )
 
 // load returns the lines that an argument names.
-func load(corpus, name string) ([]minutes.Line, error) {
+func load(corpus, name string) ([]drafting.Line, error) {
 	if filepath.Ext(name) == ".json" {
 		return loadTranscript(name)
 	}
@@ -30,7 +30,7 @@ func load(corpus, name string) ([]minutes.Line, error) {
 	return cut(parseCTM(string(data)), transcript.Seconds(from*60), transcript.Seconds(to*60)), err
 }
 
-func loadTranscript(file string) (lines []minutes.Line, err error) {
+func loadTranscript(file string) (lines []drafting.Line, err error) {
 	data, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func loadTranscript(file string) (lines []minutes.Line, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return minutes.LinesOf(doc), nil
+	return drafting.LinesOf(doc), nil
 }
 
 var (
@@ -49,7 +49,7 @@ var (
 
 // parseCTM reads a file with a word on each line, whose third and fifth columns are its time and its text. A marker in
 // place of a word starts a turn.
-func parseCTM(data string) (lines []minutes.Line) {
+func parseCTM(data string) (lines []drafting.Line) {
 	for row := range strings.Lines(data) {
 		columns := strings.Split(row, "\t")
 		if len(columns) < 5 {
@@ -57,7 +57,7 @@ func parseCTM(data string) (lines []minutes.Line) {
 		}
 		if marker := turnMarker.FindStringSubmatch(columns[4]); marker != nil {
 			start, _ := strconv.ParseFloat(columns[2], 64) // a damaged time only misplaces the turn
-			lines = append(lines, minutes.Line{Speaker: marker[1], Start: transcript.Seconds(start)})
+			lines = append(lines, drafting.Line{Speaker: marker[1], Start: transcript.Seconds(start)})
 		} else if len(lines) > 0 {
 			lines[len(lines)-1].Text += " " + columns[4]
 		}
@@ -68,7 +68,7 @@ func parseCTM(data string) (lines []minutes.Line) {
 	return lines
 }
 
-func cut(lines []minutes.Line, from, to transcript.Seconds) (stretch []minutes.Line) {
+func cut(lines []drafting.Line, from, to transcript.Seconds) (stretch []drafting.Line) {
 	for _, l := range lines {
 		if from <= l.Start && l.Start < to {
 			l.Start -= from

@@ -43,10 +43,10 @@ import (
 	"time"
 
 	"maille/node/config"
+	"maille/node/document"
+	"maille/node/minutes/drafting"
+	"maille/node/minutes/localmodel"
 	"maille/node/transcribe"
-	"maille/node/transcribe/document"
-	"maille/node/transcribe/localmodel"
-	"maille/node/transcribe/minutes"
 )
 
 func main() {
@@ -59,7 +59,7 @@ func main() {
 	sentences := flag.Bool("sentences", false, "the arguments are files of labelled sentences")
 	flag.Parse()
 	for _, name := range flag.Args() {
-		err := withClient(context.Background(), c, func(ctx context.Context, client *minutes.Client) error {
+		err := withClient(context.Background(), c, func(ctx context.Context, client *drafting.Client) error {
 			if *sentences {
 				return scoreExamples(ctx, os.Stdout, client, name)
 			}
@@ -71,19 +71,19 @@ func main() {
 	}
 }
 
-func withClient(ctx context.Context, c config.Config, use func(context.Context, *minutes.Client) error) error {
+func withClient(ctx context.Context, c config.Config, use func(context.Context, *drafting.Client) error) error {
 	chat, err := transcribe.OpenChat(ctx, c, nil, slog.Default())
 	if err != nil {
 		return err
 	}
 	defer chat.Close()
 	chat.Failed = func(err error) { log.Print(chat.Explain(err)) }
-	chat.Progress = func(p minutes.Progress) {
+	chat.Progress = func(p drafting.Progress) {
 		if p.Waiting && p.Parts > 0 {
 			log.Printf("%s: part %d of %d", p.Stage, p.Part, p.Parts)
 		}
 	}
-	client, err := minutes.New(chat.Options)
+	client, err := drafting.New(chat.Options)
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func withClient(ctx context.Context, c config.Config, use func(context.Context, 
 	return chat.Explain(use(ctx, client))
 }
 
-func write(ctx context.Context, client *minutes.Client, corpus, name string) error {
+func write(ctx context.Context, client *drafting.Client, corpus, name string) error {
 	lines, err := load(corpus, name)
 	if err != nil {
 		return err

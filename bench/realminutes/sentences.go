@@ -8,9 +8,9 @@ import (
 	"os"
 	"slices"
 
-	"maille/node/transcribe/cues"
-	"maille/node/transcribe/minutes"
-	"maille/node/transcribe/transcript"
+	"maille/node/minutes/cues"
+	"maille/node/minutes/drafting"
+	"maille/node/transcripts/transcript"
 )
 
 // example is a few turns of a meeting.
@@ -23,9 +23,9 @@ type example struct {
 	Plain bool
 }
 
-func (e example) lines() (lines []minutes.Line) {
+func (e example) lines() (lines []drafting.Line) {
 	for i, t := range e.Turns {
-		lines = append(lines, minutes.Line{Speaker: t.Speaker, Text: t.Text, Start: transcript.Seconds(i)})
+		lines = append(lines, drafting.Line{Speaker: t.Speaker, Text: t.Text, Start: transcript.Seconds(i)})
 	}
 	return lines
 }
@@ -47,7 +47,7 @@ func isWrong(stated []cues.Kind, expected []string) bool {
 type tally struct{ wrong, stated, marked, notFound int }
 
 // add returns what was counted, or "".
-func (t *tally) add(e example, rulings []minutes.Ruling, states func(minutes.Ruling) bool) string {
+func (t *tally) add(e example, rulings []drafting.Ruling, states func(drafting.Ruling) bool) string {
 	var stated []cues.Kind
 	for _, r := range rulings {
 		if states(r) {
@@ -77,7 +77,7 @@ func (t tally) String() string {
 }
 
 // scoreExamples prints the examples of a file that either check gets wrong, and the totals.
-func scoreExamples(ctx context.Context, out io.Writer, client *minutes.Client, file string) error {
+func scoreExamples(ctx context.Context, out io.Writer, client *drafting.Client, file string) error {
 	data, err := os.ReadFile(file)
 	if err != nil {
 		return err
@@ -92,8 +92,8 @@ func scoreExamples(ctx context.Context, out io.Writer, client *minutes.Client, f
 		if err != nil {
 			return err
 		}
-		alone := wording.add(e, rulings, func(r minutes.Ruling) bool { return r.Stated })
-		if result := both.add(e, rulings, func(r minutes.Ruling) bool { return r.Confirmed }); result+alone != "" {
+		alone := wording.add(e, rulings, func(r drafting.Ruling) bool { return r.Stated })
+		if result := both.add(e, rulings, func(r drafting.Ruling) bool { return r.Confirmed }); result+alone != "" {
 			fmt.Fprintf(out, "%d: wording %q, both checks %q: %v\n", i, alone, result, e.Turns)
 		}
 	}

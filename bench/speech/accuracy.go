@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"maille/bench/speech/score"
-	"maille/node/transcribe/asr"
+	"maille/node/subtitles/asr"
 )
 
 const (

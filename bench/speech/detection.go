@@ -10,7 +10,7 @@ import (
 
 	"maille/bench/speech/score"
 	"maille/node/sip/dsp"
-	"maille/node/transcribe/segment"
+	"maille/node/subtitles/segment"
 )
 
 // wordFrames is the distance between the words in the file of -words (1.5 s).

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/transcribe/asr"
+	"maille/node/subtitles/asr"
 )
 
 // instantServer stands in for a speech server that takes no time, which a real model on the browsers' CPUs cannot be. It

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"maille/bench/speech/score"
-	"maille/node/transcribe/asr"
-	"maille/node/transcribe/transcript"
+	"maille/node/subtitles/asr"
+	"maille/node/transcripts/transcript"
 )
 
 // The files in a meeting's output directory.

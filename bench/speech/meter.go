@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/transcribe/asr"
+	"maille/node/subtitles/asr"
 )
 
 // usage describes the nodes' requests.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"maille/bench/speech/score"
-	"maille/node/transcribe/asr"
+	"maille/node/subtitles/asr"
 )
 
 // Targets from the end of a word to the screen, without the server's time.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"maille/bench/speech/score"
-	"maille/node/transcribe/transcript"
+	"maille/node/transcripts/transcript"
 )
 
 func turn(speaker string, start, end float64) score.Turn {

@@ -16,7 +16,7 @@ import (
 
 	"maille/node/auth"
 	"maille/node/config"
-	"maille/node/transcribe/endpoint"
+	"maille/node/models/endpoint"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"maille/bench/speech/score"
-	"maille/node/transcribe/transcript"
+	"maille/node/transcripts/transcript"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"mime/multipart"
 	"time"
 
-	"maille/node/transcribe/asr"
-	"maille/node/transcribe/endpoint"
+	"maille/node/models/endpoint"
+	"maille/node/subtitles/asr"
 )
 
 // transcribeWhole returns the words of a clip with the time at which each one ends, which needs fields that only

@@ -21,9 +21,9 @@ import (
 	"maille/node/auth"
 	"maille/node/config"
 	"maille/node/meet"
+	"maille/node/minutes/localmodel"
+	"maille/node/subtitles/engine"
 	"maille/node/transcribe"
-	"maille/node/transcribe/engine"
-	"maille/node/transcribe/localmodel"
 )
 
 // portStep is the port offset between consecutive nodes. It keeps the last digit of each port the same on all nodes.

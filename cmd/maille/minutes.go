@@ -13,11 +13,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"maille/node/config"
+	"maille/node/document"
+	"maille/node/minutes/drafting"
+	"maille/node/minutes/localmodel"
+	"maille/node/minutes/minutescheck"
 	"maille/node/transcribe"
-	"maille/node/transcribe/document"
-	"maille/node/transcribe/localmodel"
-	"maille/node/transcribe/minutes"
-	"maille/node/transcribe/minutes/minutescheck"
 )
 
 func minutesCommand() *cobra.Command {
@@ -77,7 +77,7 @@ type minutesResult struct {
 	Passed    bool    `json:"passed"`
 	DurationS float64 `json:"duration_s"`
 	minutescheck.Report
-	Minutes minutes.Minutes `json:"minutes"`
+	Minutes drafting.Minutes `json:"minutes"`
 }
 
 func checkMinutes(ctx context.Context, cfg config.Config, progress io.Writer) (minutesResult, error) {
@@ -95,7 +95,7 @@ func checkMinutes(ctx context.Context, cfg config.Config, progress io.Writer) (m
 	printer := &progressPrinter{out: progress, started: started}
 	chat.Progress = printer.progress
 	chat.Failed = func(err error) { printer.line("an attempt failed", chat.Explain(err).Error()) }
-	client, err := minutes.New(chat.Options)
+	client, err := drafting.New(chat.Options)
 	if err != nil {
 		return minutesResult{}, fmt.Errorf("transcribe.minutes: %w", err)
 	}
@@ -147,13 +147,13 @@ type progressPrinter struct {
 // wordsInterval keeps a slow answer to a few dozen lines.
 const wordsInterval = 10 * time.Second
 
-func (p *progressPrinter) progress(progress minutes.Progress) {
+func (p *progressPrinter) progress(progress drafting.Progress) {
 	if !progress.Waiting && !p.wasWaiting && time.Since(p.printed) < wordsInterval {
 		return
 	}
 	p.printed, p.wasWaiting = time.Now(), progress.Waiting
 	stage := fmt.Sprintf("part %d of %d", progress.Part, progress.Parts)
-	if progress.Stage != minutes.Notes {
+	if progress.Stage != drafting.Notes {
 		stage = string(progress.Stage)
 	}
 	activity := fmt.Sprintf("writing (words so far: %d)", progress.Words)

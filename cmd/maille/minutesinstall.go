@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"maille/node/transcribe/localmodel"
+	"maille/node/minutes/localmodel"
 )
 
 func minutesInstallCommand() *cobra.Command {

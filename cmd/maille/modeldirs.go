@@ -5,8 +5,8 @@ import (
 	"context"
 
 	"maille/node/config"
-	"maille/node/transcribe/engine"
-	"maille/node/transcribe/localmodel"
+	"maille/node/minutes/localmodel"
+	"maille/node/subtitles/engine"
 )
 
 // modelDirs are the default directories in which the speech engine and the minutes model are installed, if they are.

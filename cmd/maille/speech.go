@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"maille/node/transcribe/engine"
+	"maille/node/subtitles/engine"
 )
 
 func speechCommand() *cobra.Command {

@@ -54,8 +54,8 @@ var ownAssets = []string{
 	"maille/bench/load/client/chromium", "maille/bench/load/clip/data", "maille/bench/load/report", "maille/bench/load/scenarios",
 	"maille/docs", "maille/node/admin/console", "maille/node/meet/page/guide", "maille/node/web/assets/archive",
 	"maille/node/web/assets/bundles", "maille/node/web/page", "maille/node/web/page/texts",
-	"maille/node/transcribe/document", "maille/node/transcribe/engine", "maille/node/transcribe/engine/python",
-	"maille/node/transcribe/localmodel", "maille/bench/load/probe/page",
+	"maille/node/document", "maille/node/subtitles/engine", "maille/node/subtitles/engine/python",
+	"maille/node/minutes/localmodel", "maille/bench/load/probe/page",
 	"maille/" + effects.Dir, // installEffects describes what it adds
 }
 

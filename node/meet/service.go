@@ -8,6 +8,7 @@ import (
 	"maille/node/api"
 	"maille/node/blob"
 	"maille/node/config"
+	"maille/node/document"
 	"maille/node/feature"
 	"maille/node/files"
 	"maille/node/meet/admission"
@@ -27,7 +28,6 @@ import (
 	"maille/node/meet/webapi"
 	"maille/node/quality/sessions"
 	"maille/node/transcribe"
-	"maille/node/transcribe/document"
 	"maille/node/web"
 	"maille/proto/livekit"
 )

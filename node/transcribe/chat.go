@@ -8,10 +8,10 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/config"
-	"maille/node/transcribe/endpoint"
-	"maille/node/transcribe/installer"
-	"maille/node/transcribe/localmodel"
-	"maille/node/transcribe/minutes"
+	"maille/node/minutes/drafting"
+	"maille/node/minutes/localmodel"
+	"maille/node/models/endpoint"
+	"maille/node/models/installer"
 	"maille/node/util/redact"
 )
 
@@ -50,7 +50,7 @@ func (s *Service) checkChat(regions []string) error {
 
 // Chat is the chat server, or the installed model, for the minutes of one meeting.
 type Chat struct {
-	minutes.Options
+	drafting.Options
 	// Name is for messages, and contains no secret.
 	Name  string
 	model *localmodel.Runtime // nil for a server
@@ -74,7 +74,7 @@ func openChat(ctx context.Context, c config.Config, url string, dial endpoint.Di
 		}
 		return &Chat{Options: model.Options(), Name: modelName, model: model}, nil
 	}
-	return &Chat{Name: redact.URL(url), Options: minutes.Options{
+	return &Chat{Name: redact.URL(url), Options: drafting.Options{
 		URL: url, Dial: dial, Proxy: c.OutboundProxy, Key: m.Key, Model: m.Model, ContextTokens: int(m.ContextTokens),
 		Guided: m.Guided,
 	}}, nil

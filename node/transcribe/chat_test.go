@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"maille/node/config"
-	"maille/node/transcribe/installer"
+	"maille/node/models/installer"
 )
 
 func TestConfiguredChatServerTakesPrecedence(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"maille/node/cluster"
-	"maille/node/transcribe/transcript"
+	"maille/node/transcripts/transcript"
 	"maille/node/work"
 	transcribepb "maille/proto/transcribe"
 )

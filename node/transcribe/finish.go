@@ -13,8 +13,8 @@ import (
 
 	"maille/node/blob"
 	"maille/node/files"
-	"maille/node/transcribe/transcript"
-	"maille/node/transcribe/voiceprint"
+	"maille/node/transcripts/transcript"
+	"maille/node/transcripts/voiceprint"
 	"maille/node/work"
 	filespb "maille/proto/files"
 	transcribepb "maille/proto/transcribe"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"maille/node/store"
-	"maille/node/transcribe/speechqueue"
+	"maille/node/subtitles/speechqueue"
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
 	transcribepb "maille/proto/transcribe"

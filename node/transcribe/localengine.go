@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"maille/node/config"
-	"maille/node/transcribe/engine"
-	"maille/node/transcribe/installer"
-	"maille/node/transcribe/speechqueue"
+	"maille/node/models/installer"
+	"maille/node/subtitles/engine"
+	"maille/node/subtitles/speechqueue"
 )
 
 const (

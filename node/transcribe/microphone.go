@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"maille/node/transcribe/segment"
+	"maille/node/subtitles/segment"
 	"maille/relay"
 	"maille/relay/audio"
 	"maille/relay/codec"

@@ -6,7 +6,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"maille/node/transcribe/segment/segmenttest"
+	"maille/node/subtitles/segment/segmenttest"
 	"maille/relay"
 	"maille/relay/codec"
 	"maille/relay/track"

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/transcribe/asr"
-	"maille/node/transcribe/crosstalk"
+	"maille/node/subtitles/asr"
+	"maille/node/subtitles/crosstalk"
 )
 
 // maxOverlaps limits the simultaneous utterances that one may be a copy of. Later ones are ignored.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"maille/node/transcribe/speechqueue"
+	"maille/node/subtitles/speechqueue"
 	"maille/relay/fault"
 )
 

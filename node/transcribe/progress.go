@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"maille/node/minutes/drafting"
 	"maille/node/store"
-	"maille/node/transcribe/minutes"
 	"maille/node/util/pause"
 	transcribepb "maille/proto/transcribe"
 )
@@ -20,22 +20,22 @@ var progressKind = store.Kind{
 // progressInterval limits how often a job's progress is sent to the other nodes. The host's page polls as often.
 const progressInterval = 2 * time.Second
 
-var stages = map[transcribepb.Progress_Stage]minutes.Stage{
-	transcribepb.Progress_NOTES:          minutes.Notes,
-	transcribepb.Progress_RECONCILIATION: minutes.Reconciliation,
-	transcribepb.Progress_SUMMARY:        minutes.Summary,
+var stages = map[transcribepb.Progress_Stage]drafting.Stage{
+	transcribepb.Progress_NOTES:          drafting.Notes,
+	transcribepb.Progress_RECONCILIATION: drafting.Reconciliation,
+	transcribepb.Progress_SUMMARY:        drafting.Summary,
 }
 
 // latestProgress passes progress from the goroutine that writes minutes to the one that shares it.
 type latestProgress struct {
-	atomic.Pointer[minutes.Progress]
+	atomic.Pointer[drafting.Progress]
 }
 
-func (l *latestProgress) set(p minutes.Progress) { l.Store(&p) }
+func (l *latestProgress) set(p drafting.Progress) { l.Store(&p) }
 
 // shareProgress sends each change to all nodes, and keeps the entry from expiring, until ctx is done.
 func (s *Service) shareProgress(ctx context.Context, id string, latest *latestProgress) {
-	var shared *minutes.Progress
+	var shared *drafting.Progress
 	var sharedAt time.Time
 	for pause.For(ctx, progressInterval) {
 		p := latest.Load()
@@ -51,7 +51,7 @@ func (s *Service) shareProgress(ctx context.Context, id string, latest *latestPr
 	}
 }
 
-func encodeProgress(p *minutes.Progress) *transcribepb.Progress {
+func encodeProgress(p *drafting.Progress) *transcribepb.Progress {
 	m := &transcribepb.Progress{
 		Part: uint32(p.Part), Parts: uint32(p.Parts), Words: uint32(p.Words), Waiting: p.Waiting,
 	}
@@ -64,7 +64,7 @@ func encodeProgress(p *minutes.Progress) *transcribepb.Progress {
 }
 
 // MinutesProgress returns how far any node is with the minutes in a group of files, or nil if that is unknown.
-func (s *Service) MinutesProgress(group string) *minutes.Progress {
+func (s *Service) MinutesProgress(group string) *drafting.Progress {
 	if !s.Enabled() {
 		return nil
 	}
@@ -73,7 +73,7 @@ func (s *Service) MinutesProgress(group string) *minutes.Progress {
 	if !found || !known {
 		return nil
 	}
-	return &minutes.Progress{
+	return &drafting.Progress{
 		Stage: stage, Part: int(m.Part), Parts: int(m.Parts), Words: int(m.Words), Waiting: m.Waiting,
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 	"unicode"
 
-	"maille/node/transcribe/document"
+	"maille/node/document"
 	"maille/proto/livekit"
 )
 

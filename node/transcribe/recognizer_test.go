@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"maille/node/transcribe/asr"
-	"maille/node/transcribe/endpoint"
-	"maille/node/transcribe/speechqueue"
+	"maille/node/models/endpoint"
+	"maille/node/subtitles/asr"
+	"maille/node/subtitles/speechqueue"
 )
 
 func TestResultOf(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/files"
-	"maille/node/transcribe/transcript"
+	"maille/node/transcripts/transcript"
 	filespb "maille/proto/files"
 	transcribepb "maille/proto/transcribe"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"maille/node/transcribe/asr"
+	"maille/node/subtitles/asr"
 )
 
 // The speech engine makes subtitles from short windows. A stored utterance then stays in the queue for a second pass,

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"maille/node/config"
-	"maille/node/transcribe/asr"
+	"maille/node/subtitles/asr"
 )
 
 // SpeechOptions describes the speech server that a node uses for rooms without a region limit. Its URL is empty if there

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"maille/node/room"
-	"maille/node/transcribe/segment"
-	"maille/node/transcribe/speechqueue"
+	"maille/node/subtitles/segment"
+	"maille/node/subtitles/speechqueue"
 	"maille/node/util/pause"
 	"maille/proto/livekit"
 	"maille/relay"

@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
+	"maille/node/document"
 	"maille/node/room/sid"
-	"maille/node/transcribe/asr"
-	"maille/node/transcribe/document"
-	"maille/node/transcribe/languages"
+	"maille/node/subtitles/asr"
+	"maille/node/util/languages"
 	"maille/proto/livekit"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"maille/node/transcribe/asr"
+	"maille/node/subtitles/asr"
 	"maille/proto/livekit"
 )
 

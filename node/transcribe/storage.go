@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"maille/node/files"
-	"maille/node/transcribe/transcript"
+	"maille/node/transcripts/transcript"
 	filespb "maille/proto/files"
 	"maille/proto/livekit"
 	transcribepb "maille/proto/transcribe"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"maille/node/transcribe/agreement"
+	"maille/node/subtitles/agreement"
 	"maille/proto/livekit"
 )
 

@@ -10,9 +10,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/files"
-	"maille/node/transcribe/endpoint"
-	"maille/node/transcribe/minutes"
-	"maille/node/transcribe/transcript"
+	"maille/node/minutes/drafting"
+	"maille/node/models/endpoint"
+	"maille/node/transcripts/transcript"
 	"maille/node/util/pause"
 	"maille/node/work"
 	filespb "maille/proto/files"
@@ -22,7 +22,7 @@ import (
 
 const (
 	// minutesTimeout ends the work of a server that keeps answering, but too slowly to be of use. It allows for a
-	// day-long meeting at 20 minutes for each of 70 parts. Package minutes limits the wait for each request.
+	// day-long meeting at 20 minutes for each of 70 parts. Package drafting limits the wait for each request.
 	minutesTimeout = 24 * time.Hour
 	// superviseInterval is how soon a node stops a request whose answer is no longer needed.
 	superviseInterval = time.Minute
@@ -147,7 +147,7 @@ func (s *Service) supervise(ctx context.Context, claim *transcribepb.Job, delete
 }
 
 func (s *Service) draftMinutes(
-	ctx context.Context, h *transcribepb.Header, progress func(minutes.Progress),
+	ctx context.Context, h *transcribepb.Header, progress func(drafting.Progress),
 ) (*transcript.Document, []file, error) {
 	var doc *transcript.Document
 	err := endpoint.Retry(ctx, func() (err error) {
@@ -166,21 +166,21 @@ func (s *Service) draftMinutes(
 }
 
 func (s *Service) askModel(
-	ctx context.Context, h *transcribepb.Header, doc *transcript.Document, progress func(minutes.Progress),
-) (minutes.Minutes, error) {
+	ctx context.Context, h *transcribepb.Header, doc *transcript.Document, progress func(drafting.Progress),
+) (drafting.Minutes, error) {
 	chat, err := openChat(ctx, s.deps.Config, s.cfg.Minutes.URLFor(s.region, h.Regions), s.dial, s.deps.Log)
 	if err != nil {
-		return minutes.Minutes{}, err
+		return drafting.Minutes{}, err
 	}
 	defer chat.Close()
 	chat.Progress = progress
 	chat.Failed = func(err error) { s.deps.Log.Info("a request for minutes failed", "transcript", h.Id, "err", err) }
-	client, err := minutes.New(chat.Options)
+	client, err := drafting.New(chat.Options)
 	if err != nil {
-		return minutes.Minutes{}, err
+		return drafting.Minutes{}, err
 	}
 	defer client.Close()
-	m, err := client.Write(ctx, doc.Language, minutes.LinesOf(doc))
+	m, err := client.Write(ctx, doc.Language, drafting.LinesOf(doc))
 	return m, chat.Explain(err)
 }
 

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"maille/node/room/sid"
-	"maille/node/transcribe/asr"
-	"maille/node/transcribe/languages"
-	"maille/node/transcribe/segment"
-	"maille/node/transcribe/speechqueue"
+	"maille/node/subtitles/asr"
+	"maille/node/subtitles/segment"
+	"maille/node/subtitles/speechqueue"
+	"maille/node/util/languages"
 	transcribepb "maille/proto/transcribe"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"maille/node/transcribe/asr"
+	"maille/node/subtitles/asr"
 )
 
 // This file recognises the people who share a microphone, from one utterance to the next.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"maille/node/transcribe/asr"
+	"maille/node/subtitles/asr"
 )
 
 // diarize takes each sample for half a second of the voice with that value. Like real servers, it labels voices in the

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"maille/node/transcribe/document"
-	"maille/node/transcribe/transcript"
+	"maille/node/document"
+	"maille/node/transcripts/transcript"
 	"maille/node/util/pause"
 	transcribepb "maille/proto/transcribe"
 )

@@ -5,9 +5,9 @@ import (
 	"log/slog"
 	"time"
 
+	"maille/node/minutes/drafting"
+	"maille/node/minutes/localmodel"
 	"maille/node/transcribe"
-	"maille/node/transcribe/localmodel"
-	"maille/node/transcribe/minutes"
 )
 
 const (
@@ -45,7 +45,7 @@ func (e *examination) chat(ctx context.Context, timeout time.Duration, fix strin
 		return
 	}
 	defer chat.Close()
-	client, err := minutes.New(chat.Options)
+	client, err := drafting.New(chat.Options)
 	if err == nil {
 		defer client.Close()
 		err = chat.Explain(client.Check(ctx))

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"maille/mesh"
-	"maille/node/transcribe/installer"
+	"maille/node/models/installer"
 )
 
 func TestModelDirectoryWithoutAWorkingModel(t *testing.T) {

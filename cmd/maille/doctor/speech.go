@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"maille/node/subtitles/asr"
+	"maille/node/subtitles/engine"
 	"maille/node/transcribe"
-	"maille/node/transcribe/asr"
-	"maille/node/transcribe/engine"
 	"maille/node/util/redact"
 	"maille/relay/fault"
 )

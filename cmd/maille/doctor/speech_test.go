@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"maille/node/config"
-	"maille/node/transcribe/asr"
-	"maille/node/transcribe/engine"
+	"maille/node/subtitles/asr"
+	"maille/node/subtitles/engine"
 )
 
 // slowEngine answers after its delay.

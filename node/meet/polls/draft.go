@@ -7,10 +7,10 @@ import (
 	"regexp"
 	"slices"
 
+	"maille/node/document"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
 	"maille/node/store"
-	"maille/node/transcribe/document"
 	meetpb "maille/proto/meet"
 )
 

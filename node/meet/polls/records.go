@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"maille/node/document"
 	"maille/node/meet/directory"
-	"maille/node/transcribe/document"
 	meetpb "maille/proto/meet"
 )
 

@@ -3,9 +3,9 @@ package polls
 import (
 	"time"
 
+	"maille/node/document"
 	"maille/node/meet/council/decisionrecord"
 	"maille/node/meet/webapi"
-	"maille/node/transcribe/document"
 )
 
 // report sends the record of decisions as a word processor's document, in the parameters' language and time zone.

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"maille/node/document"
 	"maille/node/meet/council"
 	"maille/node/meet/council/procedure"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
-	"maille/node/transcribe/document"
 	meetpb "maille/proto/meet"
 )
 

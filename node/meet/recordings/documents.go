@@ -9,12 +9,12 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/node/document"
 	"maille/node/files"
 	"maille/node/meet/directory"
 	"maille/node/meet/webapi"
-	"maille/node/transcribe/document"
-	"maille/node/transcribe/minutes"
-	"maille/node/transcribe/transcript"
+	"maille/node/minutes/drafting"
+	"maille/node/transcripts/transcript"
 	filespb "maille/proto/files"
 )
 
@@ -30,7 +30,7 @@ const (
 type text struct {
 	file       *filespb.File // in JSON
 	transcript *transcript.Document
-	minutes    *minutes.Minutes
+	minutes    *drafting.Minutes
 }
 
 // draftOf describes the JSON file of an edition.
@@ -59,7 +59,7 @@ func (s *Routes) withText(ctx context.Context, f *filespb.File, who Readers,
 	}
 	t := text{file: f}
 	if f.Kind == filespb.Kind_MINUTES {
-		t.minutes, err = minutes.Parse(data)
+		t.minutes, err = drafting.Parse(data)
 	} else {
 		t.transcript, err = transcript.Parse(data)
 	}

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/files"
-	"maille/node/transcribe/minutes"
+	"maille/node/minutes/drafting"
 	filespb "maille/proto/files"
 	"maille/proto/livekit"
 	"maille/relay/fault"
@@ -49,7 +49,7 @@ type Item struct {
 	// Rewrite is processing or failed for minutes that a host has asked to be written again.
 	Rewrite string `json:"rewrite,omitempty"`
 	// Progress is set while a node is writing minutes.
-	Progress *minutes.Progress `json:"progress,omitempty"`
+	Progress *drafting.Progress `json:"progress,omitempty"`
 
 	// Part counts from 1 among the Parts files of a recording. Both are 0 if it has only one.
 	Part  int `json:"part,omitempty"`

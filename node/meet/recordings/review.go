@@ -12,8 +12,8 @@ import (
 
 	"maille/node/files"
 	"maille/node/meet/webapi"
-	"maille/node/transcribe/minutes"
-	"maille/node/transcribe/transcript"
+	"maille/node/minutes/drafting"
+	"maille/node/transcripts/transcript"
 	filespb "maille/proto/files"
 )
 
@@ -90,7 +90,7 @@ func (s *Routes) edit(c *webapi.Call) (any, error) {
 	var q struct {
 		Version  string
 		Segments segmentEdits
-		minutes.Correction
+		drafting.Correction
 	}
 	if err := c.Decode(&q); err != nil {
 		return nil, err

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/node/document"
 	"maille/node/meet/webapi"
-	"maille/node/transcribe/document"
 	filespb "maille/proto/files"
 )
 

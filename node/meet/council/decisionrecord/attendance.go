@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"maille/node/document"
 	"maille/node/meet/council/procedure"
-	"maille/node/transcribe/document"
 	meetpb "maille/proto/meet"
 )
 

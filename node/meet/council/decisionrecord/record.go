@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"maille/node/document"
 	"maille/node/meet/council/procedure"
-	"maille/node/transcribe/document"
 	"maille/node/web"
 	meetpb "maille/proto/meet"
 )

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"maille/node/document"
 	"maille/node/meet/council/procedure"
-	"maille/node/transcribe/document"
 	meetpb "maille/proto/meet"
 )
 

@@ -3,7 +3,7 @@ package procedure
 import (
 	"slices"
 
-	"maille/node/transcribe/document"
+	"maille/node/document"
 	meetpb "maille/proto/meet"
 )
 

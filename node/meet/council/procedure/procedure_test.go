@@ -11,9 +11,9 @@ import (
 	"pgregory.net/rapid"
 
 	_ "maille/bench/fixedseed"
+	"maille/node/document"
 	"maille/node/meet/names"
 	"maille/node/meet/rights"
-	"maille/node/transcribe/document"
 	meetpb "maille/proto/meet"
 )
 

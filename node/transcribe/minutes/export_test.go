@@ -1,4 +1,0 @@
-package minutes
-
-// WriteGuided is for the test that imports minutescheck, which imports this package.
-var WriteGuided = writeGuided
