@@ -32,6 +32,7 @@ import (
 	"maille/node/limits/overload"
 	"maille/node/limits/rejection"
 	"maille/node/meet"
+	"maille/node/minutes"
 	"maille/node/quality"
 	"maille/node/quality/connevent"
 	"maille/node/quality/sessions"
@@ -47,16 +48,18 @@ import (
 	"maille/node/steering/rebalance"
 	"maille/node/store"
 	"maille/node/store/legacy"
+	"maille/node/subtitles"
 	"maille/node/telemetry"
 	"maille/node/telemetry/metrics"
 	"maille/node/telemetry/traces"
 	"maille/node/telemetry/traces/export"
-	"maille/node/transcribe"
+	"maille/node/transcripts"
 	"maille/node/turn"
 	"maille/node/webhook"
 	"maille/node/whip"
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
+	transcribepb "maille/proto/transcribe"
 	"maille/relay/fault"
 )
 
@@ -81,13 +84,7 @@ func (b *builder) build() (*Node, error) {
 	b.files = add(b, func(d feature.Deps) (*files.Service, error) { return files.New(d, b.blobs) })
 	recorder := add(b, func(d feature.Deps) (*egress.Service, error) { return egress.New(d, b.blobs, b.files) })
 	agents := add(b, agent.New)
-	b.transcriber = add(b, func(d feature.Deps) (*transcribe.Service, error) {
-		return transcribe.New(d, transcribe.Parts{
-			Agents: agents, Blobs: b.blobs, Files: b.files, Rooms: b.rooms.All, Recordings: recorder.List,
-			Describe: func(room string, at time.Time) document.Meeting { return b.meetings.Describe(room, at) },
-			Votes:    func(room string, from, to time.Time) []document.Vote { return b.meetings.Votes(room, from, to) },
-		})
-	})
+	b.buildSpeech(agents, recorder)
 	phone := add(b, sip.New)
 	streams := add(b, ingress.New)
 	if b.err != nil {
@@ -96,7 +93,7 @@ func (b *builder) build() (*Node, error) {
 
 	b.meetings = meet.New(b.deps, meet.Options{
 		Regions: pageRegions(b.mesh), AutoCreates: b.rooms.AutoCreates, Fits: b.rooms.Fits,
-		Transcriber: b.transcriber, Files: b.files, Audit: auditLog.Called,
+		Transcriber: b.transcriber, Minutes: b.minutes, Files: b.files, Audit: auditLog.Called,
 		Recordings: recorder.List, CheckPauses: recorder.CheckPauses, History: b.history, CatchUp: b.mesh.CatchUp,
 		Blobs: b.blobs, Roster: b.roster,
 	})
@@ -140,7 +137,8 @@ type builder struct {
 	deps        feature.Deps
 
 	history     *sessions.Service
-	transcriber *transcribe.Service
+	transcriber *subtitles.Service
+	minutes     *minutes.Service
 	meetings    *meet.Service
 	files       *files.Service
 	blobs       *blob.Service
@@ -187,6 +185,26 @@ func (b *builder) roster(name string) []*livekit.ParticipantInfo {
 	}
 	list, _ := r.API.ListParticipants(context.Background(), nil) // an incomplete list still has this node's
 	return list.GetParticipants()
+}
+
+// buildSpeech builds the features that turn speech into subtitles, transcripts and minutes.
+func (b *builder) buildSpeech(agents *agent.Service, recorder *egress.Service) {
+	describe := func(room string, at time.Time) document.Meeting { return b.meetings.Describe(room, at) }
+	stored := add(b, func(d feature.Deps) (*transcripts.Service, error) {
+		return transcripts.New(d, transcripts.Parts{
+			Enabled: subtitles.Enabled(d.Config.Transcribe), Blobs: b.blobs, Files: b.files, Recordings: recorder.List, Describe: describe,
+			Running: func(h *transcribepb.Header) *transcribepb.Header { return b.transcriber.Running(h) },
+		}), nil
+	})
+	b.minutes = add(b, func(d feature.Deps) (*minutes.Service, error) {
+		return minutes.New(d, minutes.Parts{
+			Files: b.files, Transcripts: stored, Describe: describe,
+			Votes: func(room string, from, to time.Time) []document.Vote { return b.meetings.Votes(room, from, to) },
+		}), nil
+	})
+	b.transcriber = add(b, func(d feature.Deps) (*subtitles.Service, error) {
+		return subtitles.New(d, subtitles.Parts{Agents: agents, Files: b.files, Rooms: b.rooms.All, Transcripts: stored, Minutes: b.minutes})
+	})
 }
 
 // spareBandwidth implements blob.Spare.

@@ -22,7 +22,7 @@ import (
 	"maille/node/meet"
 	"maille/node/room/sid"
 	"maille/node/signal"
-	"maille/node/transcribe"
+	"maille/node/subtitles"
 	"maille/node/web"
 	"maille/node/web/assets"
 	"maille/relay/fault"
@@ -150,7 +150,7 @@ func (p *httpPort) Close() error {
 func meetingPage(o Options, d feature.Deps, m *cluster.Mesh, stuck func() bool) http.Handler {
 	page := web.Options{
 		Stuck: stuck, Unresponsive: m.HungNodes, Peers: assets.NewPeers(d.Cluster, d.Log), Log: d.Log,
-		Regions: pageRegions(m), Subtitles: transcribe.Enabled(d.Config.Transcribe),
+		Regions: pageRegions(m), Subtitles: subtitles.Enabled(d.Config.Transcribe),
 		Links: func() (out []web.Link) {
 			for _, s := range m.Sessions() {
 				out = append(out, web.Link{Node: s.Peer(), RTT: float64(s.RTT()) / float64(time.Millisecond)})

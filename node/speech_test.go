@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"maille/bench/sim"
-	"maille/node/transcribe"
+	"maille/node/subtitles"
 )
 
 func TestEmbeddedNodeRunsTheSpeechEngine(t *testing.T) {
@@ -23,7 +23,7 @@ func TestEmbeddedNodeRunsTheSpeechEngine(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer n.Close()
-	if got := implementing[*transcribe.Service](n.parts)[0].Abilities(); !slices.Contains(got.Languages, "fr") {
+	if got := implementing[*subtitles.Service](n.parts)[0].Abilities(); !slices.Contains(got.Languages, "fr") {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -24,7 +24,7 @@ var defaultSources = map[string]string{
 	"limit.subscription_limit_audio":        "node/rtc: MaxSubscriptions",
 	"limit.subscription_limit_video":        "node/rtc: MaxSubscriptions",
 	"sip.pin_hook.pin_length":               "node/config: defaultHookPINLength",
-	"transcribe.concurrency":                "node/transcribe: DefaultConcurrency, engineConcurrency",
+	"transcribe.concurrency":                "node/subtitles: DefaultConcurrency, engineConcurrency",
 	"transcribe.minutes.context_tokens":     "node/minutes/drafting: defaultContextTokens",
 }
 

@@ -36,8 +36,11 @@ var (
 	featurePackages = []string{
 		"maille/node/agent/...", "maille/node/audit/...", "maille/node/egress/...", "maille/node/sip/...", "maille/node/turn/...",
 		"maille/node/https/...", "maille/node/webhook/...", "maille/node/whip/...", "maille/node/quality/sessions/...",
-		"maille/node/files/...", "maille/node/ingress/...", "maille/node/meet/...", "maille/node/quality", "maille/node/transcribe/...",
+		"maille/node/files/...", "maille/node/ingress/...", "maille/node/meet/...", "maille/node/quality",
+		"maille/node/subtitles/...", "maille/node/transcripts/...", "maille/node/minutes/...", "maille/node/models/...",
 	}
+	// speechPackages turn speech into text, and that into minutes.
+	speechPackages = []string{"maille/node/subtitles/...", "maille/node/transcripts/...", "maille/node/minutes/...", "maille/node/models/..."}
 	// corePackages depend on the real mesh, so they cannot run on the fake cluster.
 	corePackages = []string{"maille/node/admin", "maille/node/join", "maille/node/auth/keys", "maille/node/rooms", "maille/node/telemetry"}
 )
@@ -135,6 +138,24 @@ var rules = []rule{
 		from:   featurePackages,
 		forbid: corePackages,
 		why:    "a feature uses the node only through feature.Deps, so that it can be tested on the fake cluster",
+	},
+	{
+		from:   []string{"maille/node/meet/polls/...", "maille/node/meet/council/...", "maille/node/document"},
+		forbid: speechPackages,
+		deep:   true,
+		why:    "votes do not depend on speech recognition; they share only package document with transcripts and minutes",
+	},
+	{
+		from:   []string{"maille/node/transcripts/...", "maille/node/models/..."},
+		forbid: []string{"maille/node/subtitles/...", "maille/node/minutes/..."},
+		deep:   true,
+		why:    "subtitles and minutes build on transcripts and on the models' packages",
+	},
+	{
+		from:   []string{"maille/node/minutes/..."},
+		forbid: []string{"maille/node/subtitles/..."},
+		deep:   true,
+		why:    "minutes are written from stored transcripts, however those were recognised",
 	},
 	{
 		from: []string{"maille/node/egress/statemachine"},

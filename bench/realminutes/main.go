@@ -44,9 +44,9 @@ import (
 
 	"maille/node/config"
 	"maille/node/document"
+	"maille/node/minutes"
 	"maille/node/minutes/drafting"
 	"maille/node/minutes/localmodel"
-	"maille/node/transcribe"
 )
 
 func main() {
@@ -72,7 +72,7 @@ func main() {
 }
 
 func withClient(ctx context.Context, c config.Config, use func(context.Context, *drafting.Client) error) error {
-	chat, err := transcribe.OpenChat(ctx, c, nil, slog.Default())
+	chat, err := minutes.OpenChat(ctx, c, nil, slog.Default())
 	if err != nil {
 		return err
 	}

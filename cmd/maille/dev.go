@@ -21,9 +21,10 @@ import (
 	"maille/node/auth"
 	"maille/node/config"
 	"maille/node/meet"
+	"maille/node/minutes"
 	"maille/node/minutes/localmodel"
+	"maille/node/subtitles"
 	"maille/node/subtitles/engine"
-	"maille/node/transcribe"
 )
 
 // portStep is the port offset between consecutive nodes. It keeps the last digit of each port the same on all nodes.
@@ -199,10 +200,10 @@ func announce(ctx context.Context, out io.Writer, cfg config.Config, nodes []*no
 		}
 		fmt.Fprintf(out, "  %s\n", hook)
 	}
-	if !transcribe.Enabled(cfg.Transcribe) {
+	if !subtitles.Enabled(cfg.Transcribe) {
 		fmt.Fprintf(out, "\nSubtitles are off. To turn them on:  %s\n", engine.InstallCommand)
 	}
-	if !transcribe.MinutesEnabled(cfg.Transcribe.Minutes) {
+	if !minutes.Enabled(cfg.Transcribe.Minutes) {
 		fmt.Fprintf(out, "\nMinutes are off. To turn them on:  %s\n", localmodel.InstallCommand)
 	}
 	token, err := auth.Mint(auth.DevKey, cfg.APIKeys()[auth.DevKey], &auth.Claims{

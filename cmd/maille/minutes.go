@@ -14,10 +14,10 @@ import (
 
 	"maille/node/config"
 	"maille/node/document"
+	"maille/node/minutes"
 	"maille/node/minutes/drafting"
 	"maille/node/minutes/localmodel"
 	"maille/node/minutes/minutescheck"
-	"maille/node/transcribe"
 )
 
 func minutesCommand() *cobra.Command {
@@ -81,8 +81,8 @@ type minutesResult struct {
 }
 
 func checkMinutes(ctx context.Context, cfg config.Config, progress io.Writer) (minutesResult, error) {
-	chat, err := transcribe.OpenChat(ctx, cfg, nil, slog.New(slog.DiscardHandler)) // Explain has its failures
-	if errors.Is(err, transcribe.ErrNoChat) {
+	chat, err := minutes.OpenChat(ctx, cfg, nil, slog.New(slog.DiscardHandler)) // Explain has its failures
+	if errors.Is(err, minutes.ErrNoChat) {
 		return minutesResult{}, errors.New("no chat server is configured; run `" + localmodel.InstallCommand +
 			"`, set transcribe.minutes.url, or try:  maille minutes check --transcribe-minutes-url " +
 			"http://127.0.0.1:8081/v1")

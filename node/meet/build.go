@@ -129,7 +129,7 @@ func (s *Service) buildRecords(rooms webapi.Rooms) {
 	})
 	s.files = &recordings.Routes{
 		API: s.api, Log: d.Log, Recordings: recordings.New(d.Call, o.Files, d.Faults), Files: o.Files,
-		Transcriber: o.Transcriber, Quorum: d.Raft.Quorum, Egress: o.Recordings, HasAttendance: s.attendance.Exists,
+		Transcriber: o.Transcriber, Minutes: o.Minutes, Quorum: d.Raft.Quorum, Egress: o.Recordings, HasAttendance: s.attendance.Exists,
 		Offered: s.cfg.On(), RetentionDays: s.cfg.RecordingRetentionDays,
 	}
 	s.files.Open(d.Store)

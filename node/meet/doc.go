@@ -26,7 +26,7 @@
 //   - Package api asks CheckRoomCall, which refuses what an encrypted meeting excludes.
 //   - Packages rooms and egress ask AwaitsGroups and OutlastsEmptyRoom before they end something in an empty room, and
 //     egress asks OwnsRecording before it resumes a recording, and StreamPause while it has a live output.
-//   - Package transcribe reads Describe and Votes for its documents, and package files the retention.
+//   - Packages transcripts and minutes read Describe and Votes, and package files the retention.
 //
 // This package manages the meetings themselves, for owners (owner.go, organisers.go), applications (application.go) and
 // operators (operator.go, package helpdesk). Meetings (package directory) are committed through Raft. Decisions are

@@ -9,7 +9,7 @@ import (
 	"maille/node/meet/rights"
 	"maille/node/meet/signin"
 	"maille/node/meet/webapi"
-	"maille/node/transcribe"
+	"maille/node/subtitles"
 	meetpb "maille/proto/meet"
 )
 
@@ -45,13 +45,13 @@ func (s *Service) session(c *webapi.Call) (any, error) {
 		user, unverified = map[string]string{"name": u.Name, "email": u.Email}, u.Email == "" && len(cfg.OIDC.CreatorDomains) > 0
 		s.noteUser(c, u)
 	}
-	subtitles, minutes := s.opts.Transcriber.Enabled(), s.opts.Transcriber.WritesMinutes()
-	var abilities transcribe.Abilities
-	if subtitles {
+	transcribes, minutes := s.opts.Transcriber.Enabled(), s.opts.Minutes.Enabled()
+	var abilities subtitles.Abilities
+	if transcribes {
 		abilities = s.opts.Transcriber.Abilities()
 	}
 	session := map[string]any{
-		"provider": provider, "user": user, "may_create": s.mayCreate(c), "subtitles": subtitles, "minutes": minutes,
+		"provider": provider, "user": user, "may_create": s.mayCreate(c), "subtitles": transcribes, "minutes": minutes,
 		"unverified": unverified, "brand": brand.ViewOf(cfg.Brand), "speech": abilities,
 		"accessibility": brand.StatementOf(cfg),
 	}

@@ -26,8 +26,9 @@ import (
 	"maille/node/meet/streaming"
 	"maille/node/meet/users"
 	"maille/node/meet/webapi"
+	"maille/node/minutes"
 	"maille/node/quality/sessions"
-	"maille/node/transcribe"
+	"maille/node/subtitles"
 	"maille/node/web"
 	"maille/proto/livekit"
 )
@@ -43,7 +44,8 @@ type Options struct {
 	AutoCreates func(room string) bool
 	// Fits reports whether the quotas allow a room.
 	Fits        func(room string) bool
-	Transcriber *transcribe.Service
+	Transcriber *subtitles.Service
+	Minutes     *minutes.Service
 	Files       *files.Service
 	History     *sessions.Service
 	Blobs       *blob.Service

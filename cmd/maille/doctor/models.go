@@ -5,9 +5,9 @@ import (
 	"log/slog"
 	"time"
 
+	"maille/node/minutes"
 	"maille/node/minutes/drafting"
 	"maille/node/minutes/localmodel"
-	"maille/node/transcribe"
 )
 
 const (
@@ -27,7 +27,7 @@ func (e *examination) minutes(ctx context.Context) {
 	switch {
 	case m.Enabled():
 		e.chat(ctx, modelTimeout, "start the chat server, or correct the transcribe.minutes settings")
-	case transcribe.MinutesEnabled(m):
+	case minutes.Enabled(m):
 		e.chat(ctx, installedModelTimeout, install)
 	case m.ModelDir != "":
 		e.report(Warning, install, "minutes are off, because transcribe.minutes.model_dir contains no model")
@@ -39,7 +39,7 @@ func (e *examination) minutes(ctx context.Context) {
 func (e *examination) chat(ctx context.Context, timeout time.Duration, fix string) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	chat, err := transcribe.OpenChat(ctx, e.cfg, e.Net.DialContext, slog.New(slog.DiscardHandler))
+	chat, err := minutes.OpenChat(ctx, e.cfg, e.Net.DialContext, slog.New(slog.DiscardHandler))
 	if err != nil {
 		e.report(Warning, fix, "minutes cannot be written: %v", err)
 		return

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"maille/node/subtitles"
 	"maille/node/subtitles/asr"
 	"maille/node/subtitles/engine"
-	"maille/node/transcribe"
 	"maille/node/util/redact"
 	"maille/relay/fault"
 )
@@ -27,7 +27,7 @@ func (e *examination) speech(ctx context.Context) {
 	switch {
 	case t.Enabled():
 		e.speechServer(ctx)
-	case transcribe.Enabled(t):
+	case subtitles.Enabled(t):
 		e.speechEngine(ctx)
 	case t.EngineDir != "":
 		e.report(Warning, engine.InstallCommand+" --dir "+t.EngineDir,
@@ -39,7 +39,7 @@ func (e *examination) speech(ctx context.Context) {
 
 func (e *examination) speechServer(ctx context.Context) {
 	const fix = "start the speech server, or correct the transcribe settings"
-	o := transcribe.SpeechOptions(e.cfg)
+	o := subtitles.SpeechOptions(e.cfg)
 	o.Dial = e.Net.DialContext
 	name := redact.URL(o.URL)
 	client, err := asr.New(o)
@@ -47,7 +47,7 @@ func (e *examination) speechServer(ctx context.Context) {
 	var took time.Duration
 	if err == nil {
 		defer client.Close()
-		concurrency := int(cmp.Or(e.cfg.Transcribe.Concurrency, transcribe.DefaultConcurrency))
+		concurrency := int(cmp.Or(e.cfg.Transcribe.Concurrency, subtitles.DefaultConcurrency))
 		speakers, took, err = measureSpeech(ctx, client, concurrency, modelTimeout)
 	}
 	if err != nil {

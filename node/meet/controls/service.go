@@ -13,7 +13,7 @@ import (
 
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
-	"maille/node/transcribe"
+	"maille/node/subtitles"
 	meetpb "maille/proto/meet"
 	"maille/relay/fault"
 )
@@ -28,7 +28,7 @@ type Options struct {
 	Quorum func() bool
 
 	Rooms       webapi.Rooms
-	Transcriber *transcribe.Service
+	Transcriber *subtitles.Service
 	// Close disconnects the participants of a round that is over, in all rooms, and reports whether it could.
 	Close func(ctx context.Context, id string) bool
 	// Move sends a participant to the room in which they belong.

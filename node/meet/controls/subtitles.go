@@ -9,7 +9,7 @@ import (
 
 	"maille/node/api"
 	"maille/node/meet/webapi"
-	"maille/node/transcribe"
+	"maille/node/subtitles"
 	"maille/proto/livekit"
 )
 
@@ -27,7 +27,7 @@ func (s *Service) startSubtitles(c *webapi.Call) (any, error) {
 }
 
 func (s *Service) setTranscription(c *webapi.Call) (any, error) {
-	var o transcribe.Options
+	var o subtitles.Options
 	_, on, err := c.Toggle()
 	if err = cmp.Or(err, c.Decode(&o)); err != nil {
 		return nil, err

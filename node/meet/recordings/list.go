@@ -104,7 +104,7 @@ func (s *Service) List(ctx context.Context, room, base string) ([]Item, error) {
 func (s *Routes) withProgress(items []Item) []Item {
 	for i, item := range items {
 		if item.Kind == "minutes" && (item.State == processing || item.Rewrite == processing) {
-			items[i].Progress = s.Transcriber.MinutesProgress(item.group)
+			items[i].Progress = s.Minutes.Progress(item.group)
 		}
 	}
 	return items

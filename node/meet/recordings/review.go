@@ -138,7 +138,7 @@ func (s *Routes) rewrite(c *webapi.Call) (any, error) {
 	if err := s.API.Limits.Write(c); err != nil {
 		return nil, err
 	}
-	err = s.Transcriber.RewriteMinutes(c.Ctx, f)
+	err = s.Minutes.Rewrite(c.Ctx, f)
 	if status.Code(err) == codes.FailedPrecondition {
 		return nil, webapi.Fail(http.StatusConflict, "rewrite_unavailable", status.Convert(err).Message())
 	}

@@ -15,8 +15,9 @@ import (
 	"maille/node/meet/directory"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
+	"maille/node/minutes"
 	"maille/node/store"
-	"maille/node/transcribe"
+	"maille/node/subtitles"
 	filespb "maille/proto/files"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
@@ -31,7 +32,8 @@ type Routes struct {
 	Log         *slog.Logger
 	Recordings  *Service
 	Files       *files.Service
-	Transcriber *transcribe.Service
+	Transcriber *subtitles.Service
+	Minutes     *minutes.Service
 	// Quorum reports whether Raft can commit.
 	Quorum func() bool
 	// Offered is false on a node without the meeting service. RetentionDays applies to all files of a meeting.

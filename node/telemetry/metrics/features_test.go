@@ -17,7 +17,8 @@ import (
 	"maille/node/sip"
 	"maille/node/steering/nearest"
 	"maille/node/steering/rebalance"
-	"maille/node/transcribe"
+	"maille/node/subtitles"
+	"maille/node/transcripts"
 	"maille/node/turn"
 	"maille/node/webhook"
 )
@@ -48,7 +49,8 @@ func (s sample) featureCollectors() []prometheus.Collector {
 		sessions.NewMetrics(),
 		sip.NewMetrics(returning(s.phone)),
 		storage.NewMetrics("."),
-		transcribe.NewMetrics(),
+		subtitles.NewMetrics(),
+		transcripts.NewMetrics(),
 		turn.NewMetrics(returning(s.turn)),
 		webhook.NewMetrics(returning(s.webhooks)),
 	}
