@@ -16,13 +16,15 @@ var olderRelease = regexp.MustCompile(`(?:^|[^@/\w.-])(v(?:0\.[1-9]|1\.[0-3])\.0
 // mayNameOlderReleases lists path prefixes.
 var mayNameOlderReleases = []string{
 	// These read what an older release has stored.
-	"node/store/legacy/",
+	"node/auth/keys/successor.go", "node/document/vote.go", "node/egress/file/chunk.go", "node/egress/footage/",
+	"node/egress/results.go", "node/egress/salvage.go", "node/egress/storage/disk.go", "node/egress/storage/offer.go",
+	"node/files/expire.go", "node/files/index.go", "node/files/recording.go", "node/files/revise.go",
+	"node/minutes/drafting/evidence.go", "node/minutes/summarise.go", "node/store/legacy/",
+	"node/transcripts/transcript/transcript.go", "proto/files/", "proto/mesh/record.proto", "proto/transcribe/",
+	// This is installed in the speech engine's directory, and outlasts the release that has installed it.
+	"node/subtitles/engine/python/worker.py",
 	// This names its packages after arbitrary versions.
 	"deploy/install-test.sh",
-	// These still have code for older nodes. Remove each entry with that code.
-	"bench/lint/imports.go", "node/auth/keys/", "node/cluster/", "node/egress/", "node/feature/", "node/files/",
-	"node/meet/attachments/", "node/meet/chat/", "node/meet/recordings/", "node/store/", "node/transcribe/",
-	"node/webhook/", "placement/", "proto/files/", "proto/mesh/record.proto", "proto/transcribe/",
 }
 
 // OlderReleases reports source code, except tests, that names a release before oldestRelease.

@@ -22,6 +22,7 @@ import (
 
 	"maille/node/cluster/clustertest"
 	"maille/node/feature"
+	"maille/node/store/storetest"
 	adminpb "maille/proto/admin"
 )
 
@@ -41,7 +42,7 @@ var names = []string{"brest", "lyon", "nice", "paris"}
 
 func run(t *testing.T, names []string, test func(*fixture)) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fixture{T: t, dir: t.TempDir(), net: clustertest.New(t), nodes: make(map[string]*Space)}
+		f := &fixture{T: t, dir: t.TempDir(), net: storetest.Network(t), nodes: make(map[string]*Space)}
 		f.policy.Store(&Policy{Action: Copy})
 		for _, name := range names {
 			f.start(name)
@@ -67,7 +68,7 @@ func (f *fixture) start(name string) {
 	n := f.net.Add(name)
 	n.Region = name
 	d := feature.Deps{
-		Log: slog.New(slog.DiscardHandler), Cluster: n.Cluster, Raft: n,
+		Log: slog.New(slog.DiscardHandler), Cluster: n.Cluster, Raft: n, Store: storetest.Open(f.T, n, f.TempDir()),
 		Problems: func(func() []*adminpb.Problem) {}, Metrics: func(...prometheus.Collector) {},
 	}
 	d.Config.Region = name
@@ -90,6 +91,7 @@ func (f *fixture) kill(name string) {
 	f.net.Stop(name)
 	f.nodes[name].service.cancel()
 	f.must(f.nodes[name].service.Close())
+	f.must(f.nodes[name].service.deps.Store.Close())
 	delete(f.nodes, name)
 }
 

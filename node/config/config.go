@@ -44,7 +44,6 @@ type Config struct {
 	WithoutQuorum   string            `yaml:"without_quorum"` // Serve or Refuse
 	DrainS          uint32            `yaml:"drain_s"`
 	StoreQuotaScale uint32            `yaml:"store_quota_scale"`
-	RollbackWindowS uint32            `yaml:"rollback_window_s"`
 	BandwidthMbit   uint32            `yaml:"bandwidth_mbit"`
 	RegionCIDRs     Networks          `yaml:"region_cidrs"`
 	RegionLearning  string            `yaml:"region_learning"` // LearnAndMove, LearnForJoins or LearnNothing
@@ -135,7 +134,6 @@ func Default() Config {
 		Capacity:        Capacity{Overload: Refuse},
 		DrainS:          25, // Kubernetes kills a container 30 s after SIGTERM
 		StoreQuotaScale: 1,
-		RollbackWindowS: 3600,
 		LogLevel:        "info",
 	}
 }

@@ -60,8 +60,9 @@ var fields = slices.Concat(
 // Retired lists the settings without effect that files, variables and flags may still contain. Their values are discarded.
 func Retired() []Field { return retired }
 
-var retired = []Field{
-	{Key: "links.media", Example: "auto", ptr: func(*Config) any { return new(string) }}, // in the sample of v1.4.0
+var retired = []Field{ // the sample of v1.4.0 has them
+	{Key: "links.media", Example: "auto", ptr: func(*Config) any { return new(string) }},
+	{Key: "rollback_window_s", Example: "3600", ptr: func(*Config) any { return new(uint32) }},
 }
 
 // accepted lists the settings that can be read.
@@ -211,10 +212,6 @@ var meshFields = []Field{
 	{
 		Key: "store_quota_scale", Example: "1", ptr: func(c *Config) any { return &c.StoreQuotaScale },
 		Doc: "Multiplies the quotas of the replicated store, by at most 10. Every node holds all entries\nin memory. Use the same value on all nodes.",
-	},
-	{
-		Key: "rollback_window_s", Example: "3600", ptr: func(c *Config) any { return &c.RollbackWindowS },
-		Doc: "Has no effect. A cluster moves to the current store format as soon as it has a leader.",
 	},
 	{
 		Key: "bandwidth_mbit", Example: "1000", ptr: func(c *Config) any { return &c.BandwidthMbit },

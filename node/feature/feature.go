@@ -90,7 +90,7 @@ type Deps struct {
 	// HTTP is the request multiplexer of the signalling port.
 	HTTP *http.ServeMux
 	// RPC registers gRPC services on this node's cluster port, and Conn connects to another node's cluster port. They
-	// exist for the services that v1.2.0 and earlier call. Use cluster.Method for new calls.
+	// exist for the services of agents and WHIP. Use cluster.Method for new calls.
 	RPC  grpc.ServiceRegistrar
 	Conn func(node string) (*grpc.ClientConn, error)
 	// Problems registers a source of problems for `maille status`.

@@ -74,7 +74,8 @@ func start(t *testing.T, node *clustertest.Node, cfg config.Config) *fixture {
 		Verify:   func(token string) (*auth.Claims, error) { return f.verify(token) },
 		Problems: func(func() []*adminpb.Problem) {}, Metrics: func(...prometheus.Collector) {},
 	}
-	stored, err := files.New(d, blob.New(d, nil))
+	blobs := blob.New(d, nil)
+	stored, err := files.New(d, blobs)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +83,7 @@ func start(t *testing.T, node *clustertest.Node, cfg config.Config) *fixture {
 		CatchUp: func(context.Context) bool { return true }, AutoCreates: func(string) bool { return true }, Audit: func(api.Call) {}, Files: stored,
 		Recordings:  func(*livekit.ListEgressRequest) *livekit.ListEgressResponse { return nil },
 		CheckPauses: func(func(string) bool) []string { return nil },
-		Blobs:       blob.New(d, nil), Roster: func(string) []*livekit.ParticipantInfo { return nil },
+		Blobs:       blobs, Roster: func(string) []*livekit.ParticipantInfo { return nil },
 	})
 	s.api.User = func(r *http.Request) *signin.User {
 		if cookie, err := r.Cookie("user"); err == nil {

@@ -118,7 +118,7 @@ func New(rt *webapi.Router, rooms webapi.Rooms, o Options) *Service {
 	return s
 }
 
-// Serve registers the routes of the meeting service. The pages of v1.1.0 use the first instead of roomPath.
+// Serve registers the routes of the meeting service. The first is like roomPath, but takes a pass.
 func (s *Service) Serve() {
 	s.api.Meeting("GET /chat", s.list)
 	s.api.Meeting("POST /chat/delete", s.remove)
