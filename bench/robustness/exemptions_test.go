@@ -19,7 +19,7 @@ var (
 	exemptInEarlyResendSeeds = shares{history.Acknowledged: 1, history.Delivery: 6.5, history.Sessions: 26}
 	// Single servers and meetings that open without a quorum meet more double faults.
 	exemptInServiceSeeds = shares{
-		history.Acknowledged: 6, history.ChatHistory: 5, history.Delivery: 6, history.Names: 1, history.Sessions: 12,
+		history.Acknowledged: 6, history.Delivery: 6, history.Names: 1, history.Sessions: 12,
 	}
 	// Each move ends a session, whose node may be lost later. A companion stays behind when a sender moves.
 	exemptInCouncilSeeds = shares{history.Acknowledged: 6, history.Delivery: 9, history.Names: 1, history.Sessions: 24}

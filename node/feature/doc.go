@@ -13,7 +13,7 @@
 //   - Agents and WHIP keep their own gRPC services, which released nodes call.
 //   - Agent workers and webhook events change too often for Raft, and use a cluster.Channel.
 //   - Rooms exchange their participants over the links.
-//   - The key of a secret vote must be in no snapshot.
+//   - The key of a secret vote must be in no snapshot, nor must the chat history, which each node saves itself.
 //
 // Only node/store/legacy reads store format 1.
 package feature

@@ -11,6 +11,9 @@
 // afterwards. It is for work that must not pause, such as recording. A Watcher finds the jobs of failed nodes, and gives
 // the other nodes turns at them (watch.go).
 //
+// A committed claim goes through Raft, so no two nodes ever get the same term, and each update is fenced by it
+// (committed.go). It is for work that can wait for a quorum, such as writing a transcript.
+//
 // # The clock
 //
 // A Clock never jumps, and continues on the next owner whatever that node's own clock says (clock.go).
