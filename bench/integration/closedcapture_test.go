@@ -316,17 +316,19 @@ func (j *jury) unzip(data []byte) string {
 	return string(all)
 }
 
-// searchDisks allows only a transcribed meeting's speech, within the room's regions.
+// searchDisks allows only a transcribed meeting's speech, and messages in the chat's directory, within the room's regions.
 func (j *jury) searchDisks() {
 	for name, m := range j.Nodes {
 		var allowed []string
-		if j.transcribed && (!j.limited || name != "brest") {
+		inside := !j.limited || name != "brest"
+		if j.transcribed && inside {
 			allowed = j.spoken
 		}
 		_ = filepath.WalkDir(m.options.Config.DataDir, func(file string, _ fs.DirEntry, _ error) error {
 			data, _ := os.ReadFile(file) // fails for directories
-			for _, marker := range markerPattern.FindAll(data, -1) {
-				if !slices.Contains(allowed, string(marker)) {
+			isChat := inside && filepath.Dir(file) == filepath.Join(m.options.Config.DataDir, "chat")
+			for _, marker := range markerPattern.FindAllString(string(data), -1) {
+				if isChat && slices.Contains(j.spoken, marker) || !isChat && !slices.Contains(allowed, marker) {
 					j.t.Errorf("%s has %s in %s", name, marker, filepath.Base(file))
 				}
 			}
