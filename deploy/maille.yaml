@@ -168,9 +168,6 @@ drain_s: 25
 # in memory. Use the same value on all nodes.
 store_quota_scale: 1
 
-# Has no effect. A cluster moves to the current store format as soon as it has a leader.
-rollback_window_s: 3600
-
 # Network capacity of this node in Mbit/s, in each direction. Above 85% of its bandwidth or
 # CPU capacity, it is the last choice for new participants. 0 means the link speed of the
 # network interface. Virtual machines often report none, in which case only CPU and memory

@@ -47,7 +47,9 @@ func (r *recordingRun) configure(cfg *config.Config) {
 	if r.includes(schedule.Line) {
 		cfg.SIP.Port, cfg.SIP.Trunks = 5060, lineTrunks
 	}
-	cfg.Meetings.Enabled = r.includes(schedule.ChatFile)
+	if r.includes(schedule.ChatFile) {
+		cfg.Meetings.Enabled, cfg.Meetings.ChatFileMB = true, 1
+	}
 	if r.includes(schedule.Transcribe) {
 		cfg.Transcribe.URL, cfg.Webhook.Events = speechURL, []string{"room_finished", "transcript_ready"}
 	}

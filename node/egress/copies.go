@@ -127,9 +127,9 @@ func (c *copies) Settle(ctx context.Context) bool { return c.space.Await(ctx, c.
 func (c *copies) copied() bool { return c.space.Progress(c.owner).Copied }
 
 // mayLackAll reports whether both nodes with the chunks may be down. Without a quorum, even those that have shut down
-// count. It accepts a nil receiver.
+// count. It only applies to a job that was taken over to build the file, and accepts a nil receiver.
 func (c *copies) mayLackAll() bool {
-	if c == nil || c.listing.Load() == nil {
+	if c == nil || c.job.ended.IsZero() || c.listing.Load() == nil {
 		return false
 	}
 	return len(c.listing.Load().Silent) >= 2 || !c.job.env.deps.Raft.Quorum()

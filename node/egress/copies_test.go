@@ -9,15 +9,19 @@ import (
 	"testing"
 	"time"
 
+	"maille/node/work"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
 
-// refuseCopies makes the nodes answer like those of v1.4.0, so that chunks stay on their node.
+// refuseCopies restarts the nodes, so that their chunks stay on their own disks.
 func (m *mesh) refuseCopies() {
-	for _, n := range m.all {
-		_ = n.blobs.Close()
+	m.withoutCopies = true
+	for _, n := range slices.Clone(m.all) {
+		n.close()
+		m.start(n.Name, n.dir+"-alone")
 	}
+	time.Sleep(work.LinkTimeout)
 }
 
 // lose is like fail, but restart has an empty disk.

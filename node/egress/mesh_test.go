@@ -53,6 +53,8 @@ type mesh struct {
 	// safety, if not nil, makes the files the archive's. deleted makes their owner delete all recordings.
 	safety  func(node, filename string) Safety
 	deleted atomic.Bool
+	// withoutCopies keeps new nodes from copying their chunks.
+	withoutCopies bool
 
 	// roster holds the participants that automatic recordings see.
 	roster atomic.Pointer[[]*livekit.ParticipantInfo]
@@ -152,7 +154,9 @@ func (m *mesh) start(name, dir string) *member {
 	m.nodes[name], m.all = n, append(m.all, n)
 	m.mu.Unlock()
 	n.Start()
-	n.blobs.Start()
+	if !m.withoutCopies {
+		n.blobs.Start()
+	}
 	n.service.Start()
 	return n
 }

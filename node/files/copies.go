@@ -50,7 +50,8 @@ type copier struct {
 
 func (s *Service) holders() holders {
 	c := s.deps.Cluster
-	h := holders{alive: c.Succession(c.Nodes()), draining: s.draining.Load()}
+	down := func(node string) bool { return !c.Health(node).Alive() }
+	h := holders{alive: slices.DeleteFunc(c.Nodes(), down), draining: s.draining.Load()}
 	for _, n := range c.Members().Nodes {
 		if n.State == view.Serving && slices.Contains(h.alive, n.Name) {
 			h.serving = append(h.serving, n.Name)

@@ -171,6 +171,7 @@ func TestChunksAreNeededUntilARecordingHasTwoCopies(t *testing.T) {
 				f.Errorf("read %q, %v", got, err)
 			}
 			f.wipe("paris")
+			time.Sleep(2 * retryBackoff.Initial)
 		}
 		f.must(f.nodes["nice"].Delete("room", Item(f.nodes["nice"].List("room")[0])))
 		want("when it is deleted", "nice", egress.Safe)

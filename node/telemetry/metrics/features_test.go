@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"maille/node/audit"
+	"maille/node/blob"
 	"maille/node/egress/storage"
 	"maille/node/health"
 	"maille/node/https"

@@ -227,7 +227,7 @@ func TestCardinality(t *testing.T) {
 	if per := (all - two) / 253; per > 45 {
 		t.Errorf("%d series for each peer", per)
 	}
-	if base := two - 2*45; base > 217 {
+	if base := two - 2*45; base > 219 {
 		t.Errorf("%d series without any peer", base)
 	}
 }

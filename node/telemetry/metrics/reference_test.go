@@ -98,7 +98,7 @@ var sections = []struct {
 	{"Store", "[Store quotas](limits.md#store-quotas) lists the values of ´table´.", []string{"store_"}},
 	{"Server API", "", []string{"api_"}},
 	{"Webhooks", "", []string{"webhooks_"}},
-	{"Recording", "", []string{"record_"}},
+	{"Recording", "", []string{"record_", "copies_"}},
 	{"Ingress", "", []string{"ingress_"}},
 	{"Meeting service", "", []string{"meeting_"}},
 	{"Subtitles", "Only nodes with a speech server export these metrics.", []string{"transcribe_"}},
