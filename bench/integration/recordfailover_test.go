@@ -44,8 +44,7 @@ func TestRecordingNodeDies(t *testing.T) {
 	})
 }
 
-// When a recording is written to local disk and moves between two nodes, each node holds one part. The result also
-// lists the part on the node that was stopped.
+// A recording to local disk moves to another node, which stores all of it in one file.
 func TestRecordingOnTwoDisks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 97, 20*time.Millisecond, "paris", "lyon", "brest")
@@ -56,10 +55,10 @@ func TestRecordingOnTwoDisks(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		c.Stop(c.Nodes["lyon"])
 		time.Sleep(10 * time.Second)
-		for i, f := range c.recorder("brest").finish(2, id) {
-			if _, length := webmFile(t, f.Location); length < 8*time.Second || !strings.HasSuffix(f.Location, "/1.webm") {
-				t.Errorf("part %d at %s has %v", i, f.Location, length)
-			}
+		f := c.recorder("brest").finish(1, id)[0]
+		samples, length := webmFile(t, f.Location)
+		if frames := len(samples[1]); length < 20*time.Second || frames < 18*30 || samples[1][0] > time.Second || !strings.HasSuffix(f.Location, "/1.webm") {
+			t.Errorf("%s has %d frames in %v", f.Location, frames, length)
 		}
 	})
 }

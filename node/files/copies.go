@@ -46,6 +46,8 @@ type copier struct {
 	changed changedRooms
 	// stale counts the requests for a review of the whole index that have yet to be completed.
 	stale atomic.Int64
+	// owns is set once this node has had a file, which with a bucket it never does. Only the loop uses it.
+	owns bool
 }
 
 func (s *Service) holders() holders {
@@ -58,6 +60,7 @@ func (s *Service) holders() holders {
 		}
 	}
 	slices.Sort(h.serving)
+	h.recentNs = s.now().Add(-lossTimeout).UnixNano()
 	h.lost = func(node string) bool { return c.Health(node).DownFor(lossTimeout, time.Now()) }
 	return h
 }
@@ -75,7 +78,7 @@ func (s *Service) keepCopies() {
 		requests, rooms, h := c.stale.Load(), c.changed.peek(), s.holders()
 		verify := time.Since(verified) >= sweepInterval
 		changed := requests > 0 || !slices.Equal(h.serving, before.serving) || !slices.Equal(h.alive, before.alive)
-		if verify || changed || waiting && time.Since(reviewed) >= patienceInterval {
+		if verify || requests > 0 || c.owns && changed || waiting && time.Since(reviewed) >= patienceInterval {
 			waiting = s.reviewAll(h, verify, changed)
 			if before, reviewed = h, time.Now(); verify {
 				verified = reviewed
@@ -124,6 +127,7 @@ func (s *Service) review(room string, rows []store.Row[*filespb.File], h holders
 	own := func(row store.Row[*filespb.File]) bool { return row.Value.Node == self && row.Value.ExpiresMs != 0 }
 	byName := make(map[string][]*filespb.File)
 	if slices.ContainsFunc(rows, own) && s.manager.Retention(rows[0].Value.Room) > 0 {
+		s.copier.owns = true
 		for _, row := range rows {
 			if f := row.Value; f.Path != "" && !s.gone(f) {
 				byName[Name(f)] = append(byName[Name(f)], f)

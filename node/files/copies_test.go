@@ -127,11 +127,12 @@ func TestDisksAreReplacedInTurn(t *testing.T) {
 	}
 }
 
-// A file whose other node stays down gets a new copy, and one that had none gets it when a node can take it.
+// A file whose other node stays down gets a new copy, but not during a mere restart.
 func TestCopiesAreReplaced(t *testing.T) {
 	run(t, storages[:1], func(f *fixture) {
 		paris := f.nodes["paris"]
 		file := f.write("paris", draft("room", "a"), []byte("text"))
+		time.Sleep(lossTimeout)
 		f.kill[paris.copiesOf(file)[1].Node]()
 		if time.Sleep(lossTimeout - time.Minute); paris.blobs.Copying() != 1 || paris.Safe(file) {
 			f.Error("a restart is safe while the second copy is down")

@@ -37,6 +37,8 @@ type holders struct {
 	serving, alive []string
 	// lost reports whether a node has been down for lossTimeout.
 	lost func(node string) bool
+	// recentNs is the version from which a file is new. It then waits for no node, because others keep its source.
+	recentNs int64
 	// draining is true if this node is. It then relies only on serving nodes.
 	draining bool
 }
@@ -56,7 +58,7 @@ func needOf(f *filespb.File, all []*filespb.File, h holders) need {
 		case h.draining:
 		case slices.Contains(h.alive, other.Node):
 			return needsNothing
-		case !h.lost(other.Node):
+		case f.WrittenNs < h.recentNs && !h.lost(other.Node):
 			n = needsPatience
 		}
 	}
