@@ -83,7 +83,7 @@ func (j *job) collect(b *build) statemachine.Result {
 	return r
 }
 
-// describeFiles adds the files that the job has stored to its record.
+// describeFiles adds the files that the job has stored to its record, and the main file if another node has.
 func (j *job) describeFiles(from *finisher) {
 	main := from.known().main(j.record.OriginNs)
 	if main != nil {
@@ -95,6 +95,12 @@ func (j *job) describeFiles(from *finisher) {
 	var mediaEnd int64
 	for _, f := range from.stored {
 		mediaEnd = max(mediaEnd, f.StartedNs+f.DurationNs)
+	}
+	files := from.stored
+	if main != nil && !slices.Contains(files, main) { // this record can replace the only one that has its gaps
+		files = append(slices.Clone(files), main)
+	}
+	for _, f := range files {
 		short := proto.CloneOf(f)
 		if f == main {
 			short.Filename, short.Location, short.Size = "", "", 0

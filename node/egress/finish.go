@@ -29,6 +29,8 @@ type finisher struct {
 	archive *footage.Archive
 	stored  results
 	lost    []string // the names of listed files that no node can deliver
+	// repairs is set while the storage has another version of the file than the listed one.
+	repairs bool
 }
 
 // newFinisher must be called from the goroutine that owns the job's record.
@@ -174,7 +176,7 @@ func (f *finisher) offer(ctx context.Context, r rendering, held map[string]time.
 		Node: work.Tag(f.env.cluster.Self()), OriginNs: out.OriginNs, Samples: out.Samples, Size: r.size,
 	}
 	// Without a quorum, this node may have missed that the file was stored, and then deleted by its owner.
-	mayCreate := before == nil && (f.env.deps.Raft.Quorum() || f.file > 0 || !f.hasFirstWriter())
+	mayCreate := f.repairs || before == nil && (f.env.deps.Raft.Quorum() || f.file > 0 || !f.hasFirstWriter())
 	placed, err := f.output.Offer(ctx, name, r.content, version, mayCreate)
 	if err == nil {
 		f.add(out, placed)

@@ -78,7 +78,12 @@ func (f *finisher) contested(versions []storage.Version, overdue bool) bool {
 	// Only a node that has stored a better version removes this node's marker.
 	offered := slices.ContainsFunc(f.stored, func(file *meshpb.RecordingFile) bool { return !file.Extra })
 	marked := slices.ContainsFunc(versions, func(v storage.Version) bool { return v.Node == work.Tag(self) })
-	return unheard || absent || offered && !marked && f.output.Shared()
+	// Either of two equal versions can get listed. The next attempt knows which, and repairs the file if necessary.
+	tied := slices.ContainsFunc(versions, func(v storage.Version) bool {
+		own := f.stored.main(v.OriginNs)
+		return own != nil && v.Samples == own.Samples && v.Size != own.Size && own.Revision == 0
+	})
+	return unheard || absent || tied || offered && !marked && f.output.Shared()
 }
 
 // laggards returns the other nodes that had chunks which the bucket lacked when they lost the recording.

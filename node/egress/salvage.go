@@ -120,6 +120,7 @@ func (f *finisher) salvageWriter(ctx context.Context, w footage.Writer, overdue 
 	}
 	return f.guard(ctx, func() error {
 		var err error
+		f.repairs = damaged
 		if unbuilt || damaged || extend {
 			err = f.storeWhole(ctx, w.OriginNs)
 		}

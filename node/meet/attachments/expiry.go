@@ -67,7 +67,7 @@ func (s *Service) Sweep() {
 	current := sync.OnceValue(func() bool { return s.api.CaughtUp() && s.opts.Store.Replayed() })
 	for _, meeting := range s.index.meetingIDs() {
 		m, files := s.stateOf(meeting), s.index.list(meeting)
-		certain := slices.ContainsFunc(files, m.outlived) && current()
+		certain := slices.ContainsFunc(files, m.outlived) && current() && (m.meeting == nil || !s.mayContinue(files[0]))
 		if certain {
 			m = s.stateOf(meeting)
 		}
@@ -85,6 +85,12 @@ func (s *Service) Sweep() {
 		}
 	}
 	s.index.forgetIdle(time.Now())
+}
+
+// mayContinue reports whether a file's meeting, whose rooms look closed, may be running behind a partition.
+func (s *Service) mayContinue(f file) bool {
+	alive := func(node string) bool { return s.opts.Cluster.Health(node).Linked() }
+	return s.api.Awaited(slices.DeleteFunc(s.opts.Blobs.NodesIn(s.regionsOf(f.Attachment)), alive)) > 0
 }
 
 // drop removes all that this node has of a file. The next scan finds what a failure has left.
