@@ -67,7 +67,7 @@ func (s *Service) Sweep() {
 	current := sync.OnceValue(func() bool { return s.api.CaughtUp() && s.opts.Store.Replayed() })
 	for _, meeting := range s.index.meetingIDs() {
 		m, files := s.stateOf(meeting), s.index.list(meeting)
-		certain := slices.ContainsFunc(files, m.outlived) && current() && (m.meeting == nil || !s.mayContinue(files[0]))
+		certain := slices.ContainsFunc(files, m.outlived) && current() && !s.mayContinue(m, files[0])
 		if certain {
 			m = s.stateOf(meeting)
 		}
@@ -88,7 +88,10 @@ func (s *Service) Sweep() {
 }
 
 // mayContinue reports whether a file's meeting, whose rooms look closed, may be running behind a partition.
-func (s *Service) mayContinue(f file) bool {
+func (s *Service) mayContinue(m meetingState, f file) bool {
+	if m.meeting == nil || len(m.rooms) > 0 {
+		return false
+	}
 	alive := func(node string) bool { return s.opts.Cluster.Health(node).Linked() }
 	return s.api.Awaited(slices.DeleteFunc(s.opts.Blobs.NodesIn(s.regionsOf(f.Attachment)), alive)) > 0
 }
