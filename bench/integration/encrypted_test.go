@@ -30,7 +30,9 @@ func startEncrypted(t *testing.T, seed uint64) (*Cluster, *adminpb.Meeting) {
 // entersEncrypted is like entersByPage, for a page that can encrypt.
 func (v *visitor) entersEncrypted(onSignal func(*livekit.SignalResponse)) *visitor {
 	v.c.t.Helper()
-	r := v.expect("", "POST join", object{"link": v.link, "host": v.hostKey, "name": v.name, "encrypted": true})
+	r := v.expect("", "POST join", object{
+		"link": v.link, "host": v.hostKey, "name": v.name, "encrypted": true, "key_version": 2,
+	})
 	v.firstToken, v.ownIdentity = r.Token, r.Identity
 	v.connectsWith(client.Options{Token: r.Token, BuiltInPage: true, OnSignal: onSignal}, "").OpenData()
 	return v
@@ -116,6 +118,55 @@ func TestKeyMessagesPassWhileTheChatIsOff(t *testing.T) {
 			if at := removedAt.Load(); at == nil || at.Sub(done) > 50*time.Millisecond {
 				t.Errorf("%s ended at %v, and is reported as a removal at %v", route, done, at)
 			}
+		}
+	})
+}
+
+func TestKeyMessagesPassOnTheSignallingConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, m := startEncrypted(t, 9603)
+		var signalled atomic.Int64
+		host := c.visit("paris", "Host", m.HostLink).entersEncrypted(nil)
+		ann := c.visit("lyon", "Ann", m.GuestLink).entersEncrypted(func(r *livekit.SignalResponse) {
+			signalled.Add(int64(len(r.GetKeyPacket().GetPacket())))
+		})
+		packet := func(topic string, size int) *livekit.DataPacket {
+			user := &livekit.UserPacket{Topic: &topic, Payload: make([]byte, size)}
+			return &livekit.DataPacket{Value: &livekit.DataPacket_User{User: user}}
+		}
+		for _, topic := range []string{livekit.KeysTopic, livekit.SealedChatTopic} {
+			raw, err := proto.Marshal(packet(topic, 1))
+			check(t, err)
+			ann.Send(livekit.Request(&livekit.KeyPacket{Packet: raw}))
+		}
+		time.Sleep(propagation)
+		if got := host.Data(); len(got) != 1 || got[0].ParticipantIdentity != ann.ownIdentity {
+			t.Errorf("the host receives %v", got)
+		}
+
+		// Two of these fit her allowance.
+		for range 3 {
+			check(t, host.SendPacket(false, packet(livekit.KeysTopic, 50_000)))
+		}
+		time.Sleep(propagation)
+		if n, rest := signalled.Load()/50_000, len(ann.Data()); n != 2 || rest != 1 {
+			t.Errorf("%d answers are signalled, and %d are on the data channel", n, rest)
+		}
+	})
+}
+
+func TestPagesOfAnotherKeyVersionAreToldToReload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, m := startEncrypted(t, 9604)
+		old := c.visit("paris", "Old", m.GuestLink)
+		request := object{"link": old.link, "name": old.name, "encrypted": true}
+		old.expect("encryption_unavailable", "POST join", request)
+		request["returning"] = true
+		old.connectsWith(client.Options{Token: old.expect("", "POST join", request).Token, BuiltInPage: true}, "").OpenData()
+		c.visit("lyon", "New", m.GuestLink).entersEncrypted(nil)
+		time.Sleep(propagation)
+		if got := old.Data(); len(got) != 1 || !strings.Contains(string(got[0].GetUser().GetPayload()), "Reload it") {
+			t.Errorf("the old page receives %v", got)
 		}
 	})
 }

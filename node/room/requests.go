@@ -144,6 +144,8 @@ func (p *Participant) request(req *livekit.SignalRequest) {
 		p.shareAudio(m.SharedAudio.GetEnabled())
 	case *livekit.SignalRequest_FullRoster:
 		p.sendFullRoster()
+	case *livekit.SignalRequest_KeyPacket:
+		p.data.PublishSignalled(m.KeyPacket.GetPacket())
 	case *livekit.SignalRequest_UndecodableVideo:
 		p.subscriber.ReportUndecodable(m.UndecodableVideo)
 	case *livekit.SignalRequest_Simulate:

@@ -35,7 +35,8 @@ var used = strings.Fields(`
 	SpeakersChanged StreamStateInfo StreamStateUpdate SubscribedCodec SubscribedQuality SubscribedQualityUpdate
 	SyncState TimedVersion TrackInfo TrackPublishedResponse TrackUnpublishedResponse Transcription TranscriptionSegment
 	TrickleRequest UndecodableVideo UpdateParticipantMetadata UpdateSubscription UpdateTrackSettings UserPacket
-	VideoLayer KeyAdmission KeyBox KeyCard KeyEpoch KeyHello KeyMember KeyOffer KeyStamp KeyWelcome SealedChat`)
+	VideoLayer KeyAdmission KeyBox KeyCard KeyEpoch KeyFarewell KeyHello KeyList KeyLock KeyMember KeyOffer
+	KeyOrder KeyOrderReceipt KeyPacket KeyReceipt KeyStamp KeyWelcome SealedChat`)
 
 // unusedFields are left out although their types are not.
 var unusedFields = []protoreflect.FullName{
@@ -47,6 +48,7 @@ var unusedFields = []protoreflect.FullName{
 var enums = map[string]protoreflect.Enum{
 	"Action":           livekit.LeaveRequest_Action(0),
 	"Encryption":       livekit.Encryption_Type(0),
+	"KeyVersion":       livekit.KeyEnvelope_Version(0),
 	"Kind":             livekit.ParticipantInfo_Kind(0),
 	"LayerMode":        livekit.VideoLayer_Mode(0),
 	"LinkQuality":      livekit.ConnectionQuality(0),

@@ -24,12 +24,60 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// Pages of different versions share no key.
+type KeyEnvelope_Version int32
+
+const (
+	KeyEnvelope_FIRST   KeyEnvelope_Version = 0
+	KeyEnvelope_CURRENT KeyEnvelope_Version = 2
+)
+
+// Enum value maps for KeyEnvelope_Version.
+var (
+	KeyEnvelope_Version_name = map[int32]string{
+		0: "FIRST",
+		2: "CURRENT",
+	}
+	KeyEnvelope_Version_value = map[string]int32{
+		"FIRST":   0,
+		"CURRENT": 2,
+	}
+)
+
+func (x KeyEnvelope_Version) Enum() *KeyEnvelope_Version {
+	p := new(KeyEnvelope_Version)
+	*p = x
+	return p
+}
+
+func (x KeyEnvelope_Version) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (KeyEnvelope_Version) Descriptor() protoreflect.EnumDescriptor {
+	return file_livekit_keys_proto_enumTypes[0].Descriptor()
+}
+
+func (KeyEnvelope_Version) Type() protoreflect.EnumType {
+	return &file_livekit_keys_proto_enumTypes[0]
+}
+
+func (x KeyEnvelope_Version) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use KeyEnvelope_Version.Descriptor instead.
+func (KeyEnvelope_Version) EnumDescriptor() ([]byte, []int) {
+	return file_livekit_keys_proto_rawDescGZIP(), []int{0, 0}
+}
+
 // The payload of a packet on KeysTopic, and the plaintext of one on SealedChatTopic.
 type KeyEnvelope struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Signer        []byte                 `protobuf:"bytes,1,opt,name=signer,proto3" json:"signer,omitempty"` // an Ed25519 public key
 	Body          []byte                 `protobuf:"bytes,2,opt,name=body,proto3" json:"body,omitempty"`     // a KeyMessage
 	Signature     []byte                 `protobuf:"bytes,3,opt,name=signature,proto3" json:"signature,omitempty"`
+	Version       KeyEnvelope_Version    `protobuf:"varint,4,opt,name=version,proto3,enum=livekit.KeyEnvelope_Version" json:"version,omitempty"` // not signed, because each version signs other bytes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -85,6 +133,13 @@ func (x *KeyEnvelope) GetSignature() []byte {
 	return nil
 }
 
+func (x *KeyEnvelope) GetVersion() KeyEnvelope_Version {
+	if x != nil {
+		return x.Version
+	}
+	return KeyEnvelope_FIRST
+}
+
 type KeyMessage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Stamp *KeyStamp              `protobuf:"bytes,1,opt,name=stamp,proto3" json:"stamp,omitempty"` // in each message of a key holder; by itself, it is a heartbeat
@@ -95,6 +150,11 @@ type KeyMessage struct {
 	//	*KeyMessage_Welcome
 	//	*KeyMessage_Chat
 	//	*KeyMessage_Card
+	//	*KeyMessage_List
+	//	*KeyMessage_Receipt
+	//	*KeyMessage_Farewell
+	//	*KeyMessage_Order
+	//	*KeyMessage_OrderReceipt
 	Value         isKeyMessage_Value `protobuf_oneof:"value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -189,6 +249,51 @@ func (x *KeyMessage) GetCard() *KeyCard {
 	return nil
 }
 
+func (x *KeyMessage) GetList() *KeyList {
+	if x != nil {
+		if x, ok := x.Value.(*KeyMessage_List); ok {
+			return x.List
+		}
+	}
+	return nil
+}
+
+func (x *KeyMessage) GetReceipt() *KeyReceipt {
+	if x != nil {
+		if x, ok := x.Value.(*KeyMessage_Receipt); ok {
+			return x.Receipt
+		}
+	}
+	return nil
+}
+
+func (x *KeyMessage) GetFarewell() *KeyFarewell {
+	if x != nil {
+		if x, ok := x.Value.(*KeyMessage_Farewell); ok {
+			return x.Farewell
+		}
+	}
+	return nil
+}
+
+func (x *KeyMessage) GetOrder() *KeyOrder {
+	if x != nil {
+		if x, ok := x.Value.(*KeyMessage_Order); ok {
+			return x.Order
+		}
+	}
+	return nil
+}
+
+func (x *KeyMessage) GetOrderReceipt() *KeyOrderReceipt {
+	if x != nil {
+		if x, ok := x.Value.(*KeyMessage_OrderReceipt); ok {
+			return x.OrderReceipt
+		}
+	}
+	return nil
+}
+
 type isKeyMessage_Value interface {
 	isKeyMessage_Value()
 }
@@ -213,6 +318,26 @@ type KeyMessage_Card struct {
 	Card *KeyCard `protobuf:"bytes,6,opt,name=card,proto3,oneof"`
 }
 
+type KeyMessage_List struct {
+	List *KeyList `protobuf:"bytes,7,opt,name=list,proto3,oneof"`
+}
+
+type KeyMessage_Receipt struct {
+	Receipt *KeyReceipt `protobuf:"bytes,8,opt,name=receipt,proto3,oneof"`
+}
+
+type KeyMessage_Farewell struct {
+	Farewell *KeyFarewell `protobuf:"bytes,9,opt,name=farewell,proto3,oneof"`
+}
+
+type KeyMessage_Order struct {
+	Order *KeyOrder `protobuf:"bytes,10,opt,name=order,proto3,oneof"`
+}
+
+type KeyMessage_OrderReceipt struct {
+	OrderReceipt *KeyOrderReceipt `protobuf:"bytes,11,opt,name=order_receipt,json=orderReceipt,proto3,oneof"`
+}
+
 func (*KeyMessage_Hello) isKeyMessage_Value() {}
 
 func (*KeyMessage_Epoch) isKeyMessage_Value() {}
@@ -223,16 +348,31 @@ func (*KeyMessage_Chat) isKeyMessage_Value() {}
 
 func (*KeyMessage_Card) isKeyMessage_Value() {}
 
+func (*KeyMessage_List) isKeyMessage_Value() {}
+
+func (*KeyMessage_Receipt) isKeyMessage_Value() {}
+
+func (*KeyMessage_Farewell) isKeyMessage_Value() {}
+
+func (*KeyMessage_Order) isKeyMessage_Value() {}
+
+func (*KeyMessage_OrderReceipt) isKeyMessage_Value() {}
+
 // The state of a key holder's term.
 type KeyStamp struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Holder        string                 `protobuf:"bytes,1,opt,name=holder,proto3" json:"holder,omitempty"` // an identity
-	Term          []byte                 `protobuf:"bytes,2,opt,name=term,proto3" json:"term,omitempty"`     // random
-	Epoch         uint32                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`  // counts from 1
-	Tag           uint32                 `protobuf:"varint,4,opt,name=tag,proto3" json:"tag,omitempty"`      // names the epoch in SFrame's key IDs
-	Floor         uint32                 `protobuf:"varint,5,opt,name=floor,proto3" json:"floor,omitempty"`  // the epoch that followed the last removal, or 0; nothing may be sent with an older key
-	Clock         uint64                 `protobuf:"varint,6,opt,name=clock,proto3" json:"clock,omitempty"`  // the holder's, in ms
-	Kem           uint32                 `protobuf:"varint,7,opt,name=kem,proto3" json:"kem,omitempty"`      // the best one that the holder has, by its HPKE identifier
+	Holder        string                 `protobuf:"bytes,1,opt,name=holder,proto3" json:"holder,omitempty"`     // an identity
+	Term          []byte                 `protobuf:"bytes,2,opt,name=term,proto3" json:"term,omitempty"`         // random
+	Epoch         uint32                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`      // counts from 1
+	Tag           uint32                 `protobuf:"varint,4,opt,name=tag,proto3" json:"tag,omitempty"`          // names the epoch in SFrame's key IDs
+	Floor         uint32                 `protobuf:"varint,5,opt,name=floor,proto3" json:"floor,omitempty"`      // the epoch that followed the last removal, or 0; nothing may be sent with an older key
+	Clock         uint64                 `protobuf:"varint,6,opt,name=clock,proto3" json:"clock,omitempty"`      // the holder's, in ms
+	Kem           uint32                 `protobuf:"varint,7,opt,name=kem,proto3" json:"kem,omitempty"`          // the best one that the holder has, by its HPKE identifier
+	Frozen        uint32                 `protobuf:"varint,8,opt,name=frozen,proto3" json:"frozen,omitempty"`    // the epoch whose list the security code covers during a comparison, or 0
+	Locked        bool                   `protobuf:"varint,9,opt,name=locked,proto3" json:"locked,omitempty"`    // the holder refuses new keys
+	Contest       uint32                 `protobuf:"varint,10,opt,name=contest,proto3" json:"contest,omitempty"` // counts the rivals that the holder has heard and outlasted
+	Busy          bool                   `protobuf:"varint,11,opt,name=busy,proto3" json:"busy,omitempty"`       // more hellos are about to be answered
+	Refused       bool                   `protobuf:"varint,12,opt,name=refused,proto3" json:"refused,omitempty"` // the receivers get the key only once a host has admitted them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -316,16 +456,54 @@ func (x *KeyStamp) GetKem() uint32 {
 	return 0
 }
 
+func (x *KeyStamp) GetFrozen() uint32 {
+	if x != nil {
+		return x.Frozen
+	}
+	return 0
+}
+
+func (x *KeyStamp) GetLocked() bool {
+	if x != nil {
+		return x.Locked
+	}
+	return false
+}
+
+func (x *KeyStamp) GetContest() uint32 {
+	if x != nil {
+		return x.Contest
+	}
+	return 0
+}
+
+func (x *KeyStamp) GetBusy() bool {
+	if x != nil {
+		return x.Busy
+	}
+	return false
+}
+
+func (x *KeyStamp) GetRefused() bool {
+	if x != nil {
+		return x.Refused
+	}
+	return false
+}
+
 // Asks the holder for the current key.
 type KeyHello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Term          []byte                 `protobuf:"bytes,1,opt,name=term,proto3" json:"term,omitempty"`
+	Term          []byte                 `protobuf:"bytes,1,opt,name=term,proto3" json:"term,omitempty"` // a newcomer's first hello has no term and no holder, and its best KEM
 	Identity      string                 `protobuf:"bytes,2,opt,name=identity,proto3" json:"identity,omitempty"`
 	Kem           uint32                 `protobuf:"varint,3,opt,name=kem,proto3" json:"kem,omitempty"`
 	PublicKey     []byte                 `protobuf:"bytes,4,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"`
 	Clock         uint64                 `protobuf:"varint,5,opt,name=clock,proto3" json:"clock,omitempty"`                                   // the sender's, in ms
 	BlockedEpoch  uint32                 `protobuf:"varint,6,opt,name=blocked_epoch,json=blockedEpoch,proto3" json:"blocked_epoch,omitempty"` // one whose key a removed participant has, as far as the sender knows, or 0
 	Holder        []byte                 `protobuf:"bytes,7,opt,name=holder,proto3" json:"holder,omitempty"`                                  // its signature key, so that an answer to an impostor's stamp means nothing to the real one
+	Name          string                 `protobuf:"bytes,8,opt,name=name,proto3" json:"name,omitempty"`
+	Seen          uint64                 `protobuf:"varint,9,opt,name=seen,proto3" json:"seen,omitempty"`                       // the clock of the latest stamp that the sender has received
+	HasList       bool                   `protobuf:"varint,10,opt,name=has_list,json=hasList,proto3" json:"has_list,omitempty"` // of that stamp's epoch
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -409,6 +587,27 @@ func (x *KeyHello) GetHolder() []byte {
 	return nil
 }
 
+func (x *KeyHello) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *KeyHello) GetSeen() uint64 {
+	if x != nil {
+		return x.Seen
+	}
+	return 0
+}
+
+func (x *KeyHello) GetHasList() bool {
+	if x != nil {
+		return x.HasList
+	}
+	return false
+}
+
 type KeyMember struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Signer        []byte                 `protobuf:"bytes,1,opt,name=signer,proto3" json:"signer,omitempty"`
@@ -477,12 +676,12 @@ func (x *KeyMember) GetKem() uint32 {
 	return 0
 }
 
-// Gives the members of the previous epoch a new key.
+// Starts the next epoch.
 type KeyEpoch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Removed       []uint32               `protobuf:"varint,1,rep,packed,name=removed,proto3" json:"removed,omitempty"` // positions in the previous list
 	Added         []*KeyMember           `protobuf:"bytes,2,rep,name=added,proto3" json:"added,omitempty"`             // at its end
-	Wraps         [][]byte               `protobuf:"bytes,3,rep,name=wraps,proto3" json:"wraps,omitempty"`             // the key for each member of the new list; the holder's is empty
+	Wraps         [][]byte               `protobuf:"bytes,3,rep,name=wraps,proto3" json:"wraps,omitempty"`             // the key for each member of the new list; the holder's is empty. None if the key is derived.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -538,18 +737,63 @@ func (x *KeyEpoch) GetWraps() [][]byte {
 	return nil
 }
 
-// Answers hellos.
-type KeyWelcome struct {
+// The members of the stamp's epoch, for those who have not followed its changes.
+type KeyList struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Members       []*KeyMember           `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"` // the holder first
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyList) Reset() {
+	*x = KeyList{}
+	mi := &file_livekit_keys_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyList) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyList) ProtoMessage() {}
+
+func (x *KeyList) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_keys_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyList.ProtoReflect.Descriptor instead.
+func (*KeyList) Descriptor() ([]byte, []int) {
+	return file_livekit_keys_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *KeyList) GetMembers() []*KeyMember {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+// Answers hellos with the key of the stamp's epoch.
+type KeyWelcome struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
 	Admissions    []*KeyAdmission        `protobuf:"bytes,2,rep,name=admissions,proto3" json:"admissions,omitempty"`
+	Serial        uint32                 `protobuf:"varint,3,opt,name=serial,proto3" json:"serial,omitempty"` // counts the term's welcomes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *KeyWelcome) Reset() {
 	*x = KeyWelcome{}
-	mi := &file_livekit_keys_proto_msgTypes[6]
+	mi := &file_livekit_keys_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -561,7 +805,7 @@ func (x *KeyWelcome) String() string {
 func (*KeyWelcome) ProtoMessage() {}
 
 func (x *KeyWelcome) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_keys_proto_msgTypes[6]
+	mi := &file_livekit_keys_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -574,14 +818,7 @@ func (x *KeyWelcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyWelcome.ProtoReflect.Descriptor instead.
 func (*KeyWelcome) Descriptor() ([]byte, []int) {
-	return file_livekit_keys_proto_rawDescGZIP(), []int{6}
-}
-
-func (x *KeyWelcome) GetMembers() []*KeyMember {
-	if x != nil {
-		return x.Members
-	}
-	return nil
+	return file_livekit_keys_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *KeyWelcome) GetAdmissions() []*KeyAdmission {
@@ -591,10 +828,17 @@ func (x *KeyWelcome) GetAdmissions() []*KeyAdmission {
 	return nil
 }
 
+func (x *KeyWelcome) GetSerial() uint32 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
+}
+
 type KeyAdmission struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Position      uint32                 `protobuf:"varint,1,opt,name=position,proto3" json:"position,omitempty"`
-	HelloClock    uint64                 `protobuf:"varint,2,opt,name=hello_clock,json=helloClock,proto3" json:"hello_clock,omitempty"`
+	HelloClock    uint64                 `protobuf:"varint,2,opt,name=hello_clock,json=helloClock,proto3" json:"hello_clock,omitempty"` // plus the time for which the hello has waited
 	Encapsulation []byte                 `protobuf:"bytes,3,opt,name=encapsulation,proto3" json:"encapsulation,omitempty"`
 	Wrap          []byte                 `protobuf:"bytes,4,opt,name=wrap,proto3" json:"wrap,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -603,7 +847,7 @@ type KeyAdmission struct {
 
 func (x *KeyAdmission) Reset() {
 	*x = KeyAdmission{}
-	mi := &file_livekit_keys_proto_msgTypes[7]
+	mi := &file_livekit_keys_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -615,7 +859,7 @@ func (x *KeyAdmission) String() string {
 func (*KeyAdmission) ProtoMessage() {}
 
 func (x *KeyAdmission) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_keys_proto_msgTypes[7]
+	mi := &file_livekit_keys_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -628,7 +872,7 @@ func (x *KeyAdmission) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyAdmission.ProtoReflect.Descriptor instead.
 func (*KeyAdmission) Descriptor() ([]byte, []int) {
-	return file_livekit_keys_proto_rawDescGZIP(), []int{7}
+	return file_livekit_keys_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *KeyAdmission) GetPosition() uint32 {
@@ -659,6 +903,293 @@ func (x *KeyAdmission) GetWrap() []byte {
 	return nil
 }
 
+// Tells the holder that a welcome has left its uplink.
+type KeyReceipt struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Term          []byte                 `protobuf:"bytes,1,opt,name=term,proto3" json:"term,omitempty"`
+	Serial        uint32                 `protobuf:"varint,2,opt,name=serial,proto3" json:"serial,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyReceipt) Reset() {
+	*x = KeyReceipt{}
+	mi := &file_livekit_keys_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyReceipt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyReceipt) ProtoMessage() {}
+
+func (x *KeyReceipt) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_keys_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyReceipt.ProtoReflect.Descriptor instead.
+func (*KeyReceipt) Descriptor() ([]byte, []int) {
+	return file_livekit_keys_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *KeyReceipt) GetTerm() []byte {
+	if x != nil {
+		return x.Term
+	}
+	return nil
+}
+
+func (x *KeyReceipt) GetSerial() uint32 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
+}
+
+// Tells a holder that the sender has given up on it, and follows another.
+type KeyFarewell struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Term          []byte                 `protobuf:"bytes,1,opt,name=term,proto3" json:"term,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyFarewell) Reset() {
+	*x = KeyFarewell{}
+	mi := &file_livekit_keys_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyFarewell) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyFarewell) ProtoMessage() {}
+
+func (x *KeyFarewell) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_keys_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyFarewell.ProtoReflect.Descriptor instead.
+func (*KeyFarewell) Descriptor() ([]byte, []int) {
+	return file_livekit_keys_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *KeyFarewell) GetTerm() []byte {
+	if x != nil {
+		return x.Term
+	}
+	return nil
+}
+
+// What the hosts have decided about keys, as far as the sender knows.
+type KeyOrder struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Serial        uint32                 `protobuf:"varint,1,opt,name=serial,proto3" json:"serial,omitempty"`  // counts the sender's decisions
+	Removed       [][]byte               `protobuf:"bytes,2,rep,name=removed,proto3" json:"removed,omitempty"` // signers
+	Lock          *KeyLock               `protobuf:"bytes,3,opt,name=lock,proto3" json:"lock,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyOrder) Reset() {
+	*x = KeyOrder{}
+	mi := &file_livekit_keys_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyOrder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyOrder) ProtoMessage() {}
+
+func (x *KeyOrder) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_keys_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyOrder.ProtoReflect.Descriptor instead.
+func (*KeyOrder) Descriptor() ([]byte, []int) {
+	return file_livekit_keys_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *KeyOrder) GetSerial() uint32 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
+}
+
+func (x *KeyOrder) GetRemoved() [][]byte {
+	if x != nil {
+		return x.Removed
+	}
+	return nil
+}
+
+func (x *KeyOrder) GetLock() *KeyLock {
+	if x != nil {
+		return x.Lock
+	}
+	return nil
+}
+
+type KeyLock struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Counter       uint32                 `protobuf:"varint,1,opt,name=counter,proto3" json:"counter,omitempty"`  // of the locks and unlocks, so it is odd while the meeting is locked
+	Id            []byte                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`             // random
+	Insiders      [][]byte               `protobuf:"bytes,3,rep,name=insiders,proto3" json:"insiders,omitempty"` // the signers that had the key then, or have been admitted since
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyLock) Reset() {
+	*x = KeyLock{}
+	mi := &file_livekit_keys_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyLock) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyLock) ProtoMessage() {}
+
+func (x *KeyLock) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_keys_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyLock.ProtoReflect.Descriptor instead.
+func (*KeyLock) Descriptor() ([]byte, []int) {
+	return file_livekit_keys_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *KeyLock) GetCounter() uint32 {
+	if x != nil {
+		return x.Counter
+	}
+	return 0
+}
+
+func (x *KeyLock) GetId() []byte {
+	if x != nil {
+		return x.Id
+	}
+	return nil
+}
+
+func (x *KeyLock) GetInsiders() [][]byte {
+	if x != nil {
+		return x.Insiders
+	}
+	return nil
+}
+
+type KeyOrderReceipt struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Host          []byte                 `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"` // the order's signer
+	Serial        uint32                 `protobuf:"varint,2,opt,name=serial,proto3" json:"serial,omitempty"`
+	Obeyed        bool                   `protobuf:"varint,3,opt,name=obeyed,proto3" json:"obeyed,omitempty"` // the sender acts on all that the order forbids
+	Lock          *KeyLock               `protobuf:"bytes,4,opt,name=lock,proto3" json:"lock,omitempty"`      // the sender's, without its insiders
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyOrderReceipt) Reset() {
+	*x = KeyOrderReceipt{}
+	mi := &file_livekit_keys_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyOrderReceipt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyOrderReceipt) ProtoMessage() {}
+
+func (x *KeyOrderReceipt) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_keys_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyOrderReceipt.ProtoReflect.Descriptor instead.
+func (*KeyOrderReceipt) Descriptor() ([]byte, []int) {
+	return file_livekit_keys_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *KeyOrderReceipt) GetHost() []byte {
+	if x != nil {
+		return x.Host
+	}
+	return nil
+}
+
+func (x *KeyOrderReceipt) GetSerial() uint32 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
+}
+
+func (x *KeyOrderReceipt) GetObeyed() bool {
+	if x != nil {
+		return x.Obeyed
+	}
+	return false
+}
+
+func (x *KeyOrderReceipt) GetLock() *KeyLock {
+	if x != nil {
+		return x.Lock
+	}
+	return nil
+}
+
 type SealedChat struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -667,14 +1198,15 @@ type SealedChat struct {
 	Epoch         uint32                 `protobuf:"varint,4,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	File          string                 `protobuf:"bytes,5,opt,name=file,proto3" json:"file,omitempty"` // as in ChatFileAttribute
 	ToHosts       bool                   `protobuf:"varint,6,opt,name=to_hosts,json=toHosts,proto3" json:"to_hosts,omitempty"`
-	Box           *KeyBox                `protobuf:"bytes,7,opt,name=box,proto3" json:"box,omitempty"` // a private message has this instead of text, file and to_hosts
+	Box           *KeyBox                `protobuf:"bytes,7,opt,name=box,proto3" json:"box,omitempty"`       // a private message has this instead of text, file and to_hosts
+	Sender        *KeyMember             `protobuf:"bytes,8,opt,name=sender,proto3" json:"sender,omitempty"` // its identity and name, so that a list cannot give the message another author
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SealedChat) Reset() {
 	*x = SealedChat{}
-	mi := &file_livekit_keys_proto_msgTypes[8]
+	mi := &file_livekit_keys_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -686,7 +1218,7 @@ func (x *SealedChat) String() string {
 func (*SealedChat) ProtoMessage() {}
 
 func (x *SealedChat) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_keys_proto_msgTypes[8]
+	mi := &file_livekit_keys_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -699,7 +1231,7 @@ func (x *SealedChat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealedChat.ProtoReflect.Descriptor instead.
 func (*SealedChat) Descriptor() ([]byte, []int) {
-	return file_livekit_keys_proto_rawDescGZIP(), []int{8}
+	return file_livekit_keys_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SealedChat) GetId() string {
@@ -751,18 +1283,26 @@ func (x *SealedChat) GetBox() *KeyBox {
 	return nil
 }
 
+func (x *SealedChat) GetSender() *KeyMember {
+	if x != nil {
+		return x.Sender
+	}
+	return nil
+}
+
 // Gives another member the public keys for private messages.
 type KeyCard struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Offers        []*KeyOffer            `protobuf:"bytes,1,rep,name=offers,proto3" json:"offers,omitempty"`    // the best first
 	Request       bool                   `protobuf:"varint,2,opt,name=request,proto3" json:"request,omitempty"` // it asks for the receiver's card
+	Sender        *KeyMember             `protobuf:"bytes,3,opt,name=sender,proto3" json:"sender,omitempty"`    // as in SealedChat
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *KeyCard) Reset() {
 	*x = KeyCard{}
-	mi := &file_livekit_keys_proto_msgTypes[9]
+	mi := &file_livekit_keys_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -774,7 +1314,7 @@ func (x *KeyCard) String() string {
 func (*KeyCard) ProtoMessage() {}
 
 func (x *KeyCard) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_keys_proto_msgTypes[9]
+	mi := &file_livekit_keys_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -787,7 +1327,7 @@ func (x *KeyCard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyCard.ProtoReflect.Descriptor instead.
 func (*KeyCard) Descriptor() ([]byte, []int) {
-	return file_livekit_keys_proto_rawDescGZIP(), []int{9}
+	return file_livekit_keys_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *KeyCard) GetOffers() []*KeyOffer {
@@ -804,6 +1344,13 @@ func (x *KeyCard) GetRequest() bool {
 	return false
 }
 
+func (x *KeyCard) GetSender() *KeyMember {
+	if x != nil {
+		return x.Sender
+	}
+	return nil
+}
+
 type KeyOffer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kem           uint32                 `protobuf:"varint,1,opt,name=kem,proto3" json:"kem,omitempty"`
@@ -814,7 +1361,7 @@ type KeyOffer struct {
 
 func (x *KeyOffer) Reset() {
 	*x = KeyOffer{}
-	mi := &file_livekit_keys_proto_msgTypes[10]
+	mi := &file_livekit_keys_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -826,7 +1373,7 @@ func (x *KeyOffer) String() string {
 func (*KeyOffer) ProtoMessage() {}
 
 func (x *KeyOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_keys_proto_msgTypes[10]
+	mi := &file_livekit_keys_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -839,7 +1386,7 @@ func (x *KeyOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyOffer.ProtoReflect.Descriptor instead.
 func (*KeyOffer) Descriptor() ([]byte, []int) {
-	return file_livekit_keys_proto_rawDescGZIP(), []int{10}
+	return file_livekit_keys_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *KeyOffer) GetKem() uint32 {
@@ -868,7 +1415,7 @@ type KeyBox struct {
 
 func (x *KeyBox) Reset() {
 	*x = KeyBox{}
-	mi := &file_livekit_keys_proto_msgTypes[11]
+	mi := &file_livekit_keys_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -880,7 +1427,7 @@ func (x *KeyBox) String() string {
 func (*KeyBox) ProtoMessage() {}
 
 func (x *KeyBox) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_keys_proto_msgTypes[11]
+	mi := &file_livekit_keys_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -893,7 +1440,7 @@ func (x *KeyBox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyBox.ProtoReflect.Descriptor instead.
 func (*KeyBox) Descriptor() ([]byte, []int) {
-	return file_livekit_keys_proto_rawDescGZIP(), []int{11}
+	return file_livekit_keys_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *KeyBox) GetKem() uint32 {
@@ -921,11 +1468,15 @@ var File_livekit_keys_proto protoreflect.FileDescriptor
 
 const file_livekit_keys_proto_rawDesc = "" +
 	"\n" +
-	"\x12livekit/keys.proto\x12\alivekit\"W\n" +
+	"\x12livekit/keys.proto\x12\alivekit\"\xb2\x01\n" +
 	"\vKeyEnvelope\x12\x16\n" +
 	"\x06signer\x18\x01 \x01(\fR\x06signer\x12\x12\n" +
 	"\x04body\x18\x02 \x01(\fR\x04body\x12\x1c\n" +
-	"\tsignature\x18\x03 \x01(\fR\tsignature\"\x98\x02\n" +
+	"\tsignature\x18\x03 \x01(\fR\tsignature\x126\n" +
+	"\aversion\x18\x04 \x01(\x0e2\x1c.livekit.KeyEnvelope.VersionR\aversion\"!\n" +
+	"\aVersion\x12\t\n" +
+	"\x05FIRST\x10\x00\x12\v\n" +
+	"\aCURRENT\x10\x02\"\x91\x04\n" +
 	"\n" +
 	"KeyMessage\x12'\n" +
 	"\x05stamp\x18\x01 \x01(\v2\x11.livekit.KeyStampR\x05stamp\x12)\n" +
@@ -933,8 +1484,14 @@ const file_livekit_keys_proto_rawDesc = "" +
 	"\x05epoch\x18\x03 \x01(\v2\x11.livekit.KeyEpochH\x00R\x05epoch\x12/\n" +
 	"\awelcome\x18\x04 \x01(\v2\x13.livekit.KeyWelcomeH\x00R\awelcome\x12)\n" +
 	"\x04chat\x18\x05 \x01(\v2\x13.livekit.SealedChatH\x00R\x04chat\x12&\n" +
-	"\x04card\x18\x06 \x01(\v2\x10.livekit.KeyCardH\x00R\x04cardB\a\n" +
-	"\x05value\"\x9c\x01\n" +
+	"\x04card\x18\x06 \x01(\v2\x10.livekit.KeyCardH\x00R\x04card\x12&\n" +
+	"\x04list\x18\a \x01(\v2\x10.livekit.KeyListH\x00R\x04list\x12/\n" +
+	"\areceipt\x18\b \x01(\v2\x13.livekit.KeyReceiptH\x00R\areceipt\x122\n" +
+	"\bfarewell\x18\t \x01(\v2\x14.livekit.KeyFarewellH\x00R\bfarewell\x12)\n" +
+	"\x05order\x18\n" +
+	" \x01(\v2\x11.livekit.KeyOrderH\x00R\x05order\x12?\n" +
+	"\rorder_receipt\x18\v \x01(\v2\x18.livekit.KeyOrderReceiptH\x00R\forderReceiptB\a\n" +
+	"\x05value\"\x94\x02\n" +
 	"\bKeyStamp\x12\x16\n" +
 	"\x06holder\x18\x01 \x01(\tR\x06holder\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\fR\x04term\x12\x14\n" +
@@ -942,7 +1499,13 @@ const file_livekit_keys_proto_rawDesc = "" +
 	"\x03tag\x18\x04 \x01(\rR\x03tag\x12\x14\n" +
 	"\x05floor\x18\x05 \x01(\rR\x05floor\x12\x14\n" +
 	"\x05clock\x18\x06 \x01(\x04R\x05clock\x12\x10\n" +
-	"\x03kem\x18\a \x01(\rR\x03kem\"\xbe\x01\n" +
+	"\x03kem\x18\a \x01(\rR\x03kem\x12\x16\n" +
+	"\x06frozen\x18\b \x01(\rR\x06frozen\x12\x16\n" +
+	"\x06locked\x18\t \x01(\bR\x06locked\x12\x18\n" +
+	"\acontest\x18\n" +
+	" \x01(\rR\acontest\x12\x12\n" +
+	"\x04busy\x18\v \x01(\bR\x04busy\x12\x18\n" +
+	"\arefused\x18\f \x01(\bR\arefused\"\x81\x02\n" +
 	"\bKeyHello\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\fR\x04term\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x10\n" +
@@ -951,7 +1514,11 @@ const file_livekit_keys_proto_rawDesc = "" +
 	"public_key\x18\x04 \x01(\fR\tpublicKey\x12\x14\n" +
 	"\x05clock\x18\x05 \x01(\x04R\x05clock\x12#\n" +
 	"\rblocked_epoch\x18\x06 \x01(\rR\fblockedEpoch\x12\x16\n" +
-	"\x06holder\x18\a \x01(\fR\x06holder\"e\n" +
+	"\x06holder\x18\a \x01(\fR\x06holder\x12\x12\n" +
+	"\x04name\x18\b \x01(\tR\x04name\x12\x12\n" +
+	"\x04seen\x18\t \x01(\x04R\x04seen\x12\x19\n" +
+	"\bhas_list\x18\n" +
+	" \x01(\bR\ahasList\"e\n" +
 	"\tKeyMember\x12\x16\n" +
 	"\x06signer\x18\x01 \x01(\fR\x06signer\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x12\n" +
@@ -960,19 +1527,40 @@ const file_livekit_keys_proto_rawDesc = "" +
 	"\bKeyEpoch\x12\x18\n" +
 	"\aremoved\x18\x01 \x03(\rR\aremoved\x12(\n" +
 	"\x05added\x18\x02 \x03(\v2\x12.livekit.KeyMemberR\x05added\x12\x14\n" +
-	"\x05wraps\x18\x03 \x03(\fR\x05wraps\"q\n" +
+	"\x05wraps\x18\x03 \x03(\fR\x05wraps\"7\n" +
+	"\aKeyList\x12,\n" +
+	"\amembers\x18\x01 \x03(\v2\x12.livekit.KeyMemberR\amembers\"a\n" +
 	"\n" +
-	"KeyWelcome\x12,\n" +
-	"\amembers\x18\x01 \x03(\v2\x12.livekit.KeyMemberR\amembers\x125\n" +
+	"KeyWelcome\x125\n" +
 	"\n" +
 	"admissions\x18\x02 \x03(\v2\x15.livekit.KeyAdmissionR\n" +
-	"admissions\"\x85\x01\n" +
+	"admissions\x12\x16\n" +
+	"\x06serial\x18\x03 \x01(\rR\x06serialJ\x04\b\x01\x10\x02\"\x85\x01\n" +
 	"\fKeyAdmission\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\rR\bposition\x12\x1f\n" +
 	"\vhello_clock\x18\x02 \x01(\x04R\n" +
 	"helloClock\x12$\n" +
 	"\rencapsulation\x18\x03 \x01(\fR\rencapsulation\x12\x12\n" +
-	"\x04wrap\x18\x04 \x01(\fR\x04wrap\"\xac\x01\n" +
+	"\x04wrap\x18\x04 \x01(\fR\x04wrap\"8\n" +
+	"\n" +
+	"KeyReceipt\x12\x12\n" +
+	"\x04term\x18\x01 \x01(\fR\x04term\x12\x16\n" +
+	"\x06serial\x18\x02 \x01(\rR\x06serial\"!\n" +
+	"\vKeyFarewell\x12\x12\n" +
+	"\x04term\x18\x01 \x01(\fR\x04term\"b\n" +
+	"\bKeyOrder\x12\x16\n" +
+	"\x06serial\x18\x01 \x01(\rR\x06serial\x12\x18\n" +
+	"\aremoved\x18\x02 \x03(\fR\aremoved\x12$\n" +
+	"\x04lock\x18\x03 \x01(\v2\x10.livekit.KeyLockR\x04lock\"O\n" +
+	"\aKeyLock\x12\x18\n" +
+	"\acounter\x18\x01 \x01(\rR\acounter\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\fR\x02id\x12\x1a\n" +
+	"\binsiders\x18\x03 \x03(\fR\binsiders\"{\n" +
+	"\x0fKeyOrderReceipt\x12\x12\n" +
+	"\x04host\x18\x01 \x01(\fR\x04host\x12\x16\n" +
+	"\x06serial\x18\x02 \x01(\rR\x06serial\x12\x16\n" +
+	"\x06obeyed\x18\x03 \x01(\bR\x06obeyed\x12$\n" +
+	"\x04lock\x18\x04 \x01(\v2\x10.livekit.KeyLockR\x04lock\"\xd8\x01\n" +
 	"\n" +
 	"SealedChat\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -981,10 +1569,12 @@ const file_livekit_keys_proto_rawDesc = "" +
 	"\x05epoch\x18\x04 \x01(\rR\x05epoch\x12\x12\n" +
 	"\x04file\x18\x05 \x01(\tR\x04file\x12\x19\n" +
 	"\bto_hosts\x18\x06 \x01(\bR\atoHosts\x12!\n" +
-	"\x03box\x18\a \x01(\v2\x0f.livekit.KeyBoxR\x03box\"N\n" +
+	"\x03box\x18\a \x01(\v2\x0f.livekit.KeyBoxR\x03box\x12*\n" +
+	"\x06sender\x18\b \x01(\v2\x12.livekit.KeyMemberR\x06sender\"z\n" +
 	"\aKeyCard\x12)\n" +
 	"\x06offers\x18\x01 \x03(\v2\x11.livekit.KeyOfferR\x06offers\x12\x18\n" +
-	"\arequest\x18\x02 \x01(\bR\arequest\";\n" +
+	"\arequest\x18\x02 \x01(\bR\arequest\x12*\n" +
+	"\x06sender\x18\x03 \x01(\v2\x12.livekit.KeyMemberR\x06sender\";\n" +
 	"\bKeyOffer\x12\x10\n" +
 	"\x03kem\x18\x01 \x01(\rR\x03kem\x12\x1d\n" +
 	"\n" +
@@ -1006,38 +1596,56 @@ func file_livekit_keys_proto_rawDescGZIP() []byte {
 	return file_livekit_keys_proto_rawDescData
 }
 
-var file_livekit_keys_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_livekit_keys_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_livekit_keys_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_livekit_keys_proto_goTypes = []any{
-	(*KeyEnvelope)(nil),  // 0: livekit.KeyEnvelope
-	(*KeyMessage)(nil),   // 1: livekit.KeyMessage
-	(*KeyStamp)(nil),     // 2: livekit.KeyStamp
-	(*KeyHello)(nil),     // 3: livekit.KeyHello
-	(*KeyMember)(nil),    // 4: livekit.KeyMember
-	(*KeyEpoch)(nil),     // 5: livekit.KeyEpoch
-	(*KeyWelcome)(nil),   // 6: livekit.KeyWelcome
-	(*KeyAdmission)(nil), // 7: livekit.KeyAdmission
-	(*SealedChat)(nil),   // 8: livekit.SealedChat
-	(*KeyCard)(nil),      // 9: livekit.KeyCard
-	(*KeyOffer)(nil),     // 10: livekit.KeyOffer
-	(*KeyBox)(nil),       // 11: livekit.KeyBox
+	(KeyEnvelope_Version)(0), // 0: livekit.KeyEnvelope.Version
+	(*KeyEnvelope)(nil),      // 1: livekit.KeyEnvelope
+	(*KeyMessage)(nil),       // 2: livekit.KeyMessage
+	(*KeyStamp)(nil),         // 3: livekit.KeyStamp
+	(*KeyHello)(nil),         // 4: livekit.KeyHello
+	(*KeyMember)(nil),        // 5: livekit.KeyMember
+	(*KeyEpoch)(nil),         // 6: livekit.KeyEpoch
+	(*KeyList)(nil),          // 7: livekit.KeyList
+	(*KeyWelcome)(nil),       // 8: livekit.KeyWelcome
+	(*KeyAdmission)(nil),     // 9: livekit.KeyAdmission
+	(*KeyReceipt)(nil),       // 10: livekit.KeyReceipt
+	(*KeyFarewell)(nil),      // 11: livekit.KeyFarewell
+	(*KeyOrder)(nil),         // 12: livekit.KeyOrder
+	(*KeyLock)(nil),          // 13: livekit.KeyLock
+	(*KeyOrderReceipt)(nil),  // 14: livekit.KeyOrderReceipt
+	(*SealedChat)(nil),       // 15: livekit.SealedChat
+	(*KeyCard)(nil),          // 16: livekit.KeyCard
+	(*KeyOffer)(nil),         // 17: livekit.KeyOffer
+	(*KeyBox)(nil),           // 18: livekit.KeyBox
 }
 var file_livekit_keys_proto_depIdxs = []int32{
-	2,  // 0: livekit.KeyMessage.stamp:type_name -> livekit.KeyStamp
-	3,  // 1: livekit.KeyMessage.hello:type_name -> livekit.KeyHello
-	5,  // 2: livekit.KeyMessage.epoch:type_name -> livekit.KeyEpoch
-	6,  // 3: livekit.KeyMessage.welcome:type_name -> livekit.KeyWelcome
-	8,  // 4: livekit.KeyMessage.chat:type_name -> livekit.SealedChat
-	9,  // 5: livekit.KeyMessage.card:type_name -> livekit.KeyCard
-	4,  // 6: livekit.KeyEpoch.added:type_name -> livekit.KeyMember
-	4,  // 7: livekit.KeyWelcome.members:type_name -> livekit.KeyMember
-	7,  // 8: livekit.KeyWelcome.admissions:type_name -> livekit.KeyAdmission
-	11, // 9: livekit.SealedChat.box:type_name -> livekit.KeyBox
-	10, // 10: livekit.KeyCard.offers:type_name -> livekit.KeyOffer
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	0,  // 0: livekit.KeyEnvelope.version:type_name -> livekit.KeyEnvelope.Version
+	3,  // 1: livekit.KeyMessage.stamp:type_name -> livekit.KeyStamp
+	4,  // 2: livekit.KeyMessage.hello:type_name -> livekit.KeyHello
+	6,  // 3: livekit.KeyMessage.epoch:type_name -> livekit.KeyEpoch
+	8,  // 4: livekit.KeyMessage.welcome:type_name -> livekit.KeyWelcome
+	15, // 5: livekit.KeyMessage.chat:type_name -> livekit.SealedChat
+	16, // 6: livekit.KeyMessage.card:type_name -> livekit.KeyCard
+	7,  // 7: livekit.KeyMessage.list:type_name -> livekit.KeyList
+	10, // 8: livekit.KeyMessage.receipt:type_name -> livekit.KeyReceipt
+	11, // 9: livekit.KeyMessage.farewell:type_name -> livekit.KeyFarewell
+	12, // 10: livekit.KeyMessage.order:type_name -> livekit.KeyOrder
+	14, // 11: livekit.KeyMessage.order_receipt:type_name -> livekit.KeyOrderReceipt
+	5,  // 12: livekit.KeyEpoch.added:type_name -> livekit.KeyMember
+	5,  // 13: livekit.KeyList.members:type_name -> livekit.KeyMember
+	9,  // 14: livekit.KeyWelcome.admissions:type_name -> livekit.KeyAdmission
+	13, // 15: livekit.KeyOrder.lock:type_name -> livekit.KeyLock
+	13, // 16: livekit.KeyOrderReceipt.lock:type_name -> livekit.KeyLock
+	18, // 17: livekit.SealedChat.box:type_name -> livekit.KeyBox
+	5,  // 18: livekit.SealedChat.sender:type_name -> livekit.KeyMember
+	17, // 19: livekit.KeyCard.offers:type_name -> livekit.KeyOffer
+	5,  // 20: livekit.KeyCard.sender:type_name -> livekit.KeyMember
+	21, // [21:21] is the sub-list for method output_type
+	21, // [21:21] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_livekit_keys_proto_init() }
@@ -1051,19 +1659,25 @@ func file_livekit_keys_proto_init() {
 		(*KeyMessage_Welcome)(nil),
 		(*KeyMessage_Chat)(nil),
 		(*KeyMessage_Card)(nil),
+		(*KeyMessage_List)(nil),
+		(*KeyMessage_Receipt)(nil),
+		(*KeyMessage_Farewell)(nil),
+		(*KeyMessage_Order)(nil),
+		(*KeyMessage_OrderReceipt)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_livekit_keys_proto_rawDesc), len(file_livekit_keys_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   12,
+			NumEnums:      1,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_livekit_keys_proto_goTypes,
 		DependencyIndexes: file_livekit_keys_proto_depIdxs,
+		EnumInfos:         file_livekit_keys_proto_enumTypes,
 		MessageInfos:      file_livekit_keys_proto_msgTypes,
 	}.Build()
 	File_livekit_keys_proto = out.File

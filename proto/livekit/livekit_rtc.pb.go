@@ -419,6 +419,7 @@ type SignalRequest struct {
 	//	*SignalRequest_SharedAudio
 	//	*SignalRequest_FullRoster
 	//	*SignalRequest_UndecodableVideo
+	//	*SignalRequest_KeyPacket
 	Message       isSignalRequest_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -687,6 +688,15 @@ func (x *SignalRequest) GetUndecodableVideo() *UndecodableVideo {
 	return nil
 }
 
+func (x *SignalRequest) GetKeyPacket() *KeyPacket {
+	if x != nil {
+		if x, ok := x.Message.(*SignalRequest_KeyPacket); ok {
+			return x.KeyPacket
+		}
+	}
+	return nil
+}
+
 type isSignalRequest_Message interface {
 	isSignalRequest_Message()
 }
@@ -792,6 +802,10 @@ type SignalRequest_UndecodableVideo struct {
 	UndecodableVideo *UndecodableVideo `protobuf:"bytes,1002,opt,name=undecodable_video,json=undecodableVideo,proto3,oneof"`
 }
 
+type SignalRequest_KeyPacket struct {
+	KeyPacket *KeyPacket `protobuf:"bytes,1003,opt,name=key_packet,json=keyPacket,proto3,oneof"`
+}
+
 func (*SignalRequest_Offer) isSignalRequest_Message() {}
 
 func (*SignalRequest_Answer) isSignalRequest_Message() {}
@@ -842,6 +856,8 @@ func (*SignalRequest_FullRoster) isSignalRequest_Message() {}
 
 func (*SignalRequest_UndecodableVideo) isSignalRequest_Message() {}
 
+func (*SignalRequest_KeyPacket) isSignalRequest_Message() {}
+
 // A message from a node to a client. The first one is join, reconnect (when resuming) or leave
 // (when the client is rejected).
 type SignalResponse struct {
@@ -879,6 +895,7 @@ type SignalResponse struct {
 	//	*SignalResponse_StoreDataBlobResponse
 	//	*SignalResponse_GetDataBlobResponse
 	//	*SignalResponse_DataReceipt
+	//	*SignalResponse_KeyPacket
 	Message       isSignalResponse_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1200,6 +1217,15 @@ func (x *SignalResponse) GetDataReceipt() *DataReceipt {
 	return nil
 }
 
+func (x *SignalResponse) GetKeyPacket() *KeyPacket {
+	if x != nil {
+		if x, ok := x.Message.(*SignalResponse_KeyPacket); ok {
+			return x.KeyPacket
+		}
+	}
+	return nil
+}
+
 type isSignalResponse_Message interface {
 	isSignalResponse_Message()
 }
@@ -1328,6 +1354,10 @@ type SignalResponse_DataReceipt struct {
 	DataReceipt *DataReceipt `protobuf:"bytes,1000,opt,name=data_receipt,json=dataReceipt,proto3,oneof"`
 }
 
+type SignalResponse_KeyPacket struct {
+	KeyPacket *KeyPacket `protobuf:"bytes,1001,opt,name=key_packet,json=keyPacket,proto3,oneof"`
+}
+
 func (*SignalResponse_Join) isSignalResponse_Message() {}
 
 func (*SignalResponse_Answer) isSignalResponse_Message() {}
@@ -1389,6 +1419,8 @@ func (*SignalResponse_StoreDataBlobResponse) isSignalResponse_Message() {}
 func (*SignalResponse_GetDataBlobResponse) isSignalResponse_Message() {}
 
 func (*SignalResponse_DataReceipt) isSignalResponse_Message() {}
+
+func (*SignalResponse_KeyPacket) isSignalResponse_Message() {}
 
 // The join_request query parameter of /rtc/v1 is this message in base64url.
 type WrappedJoinRequest struct {
@@ -5291,7 +5323,7 @@ var File_livekit_livekit_rtc_proto protoreflect.FileDescriptor
 
 const file_livekit_livekit_rtc_proto_rawDesc = "" +
 	"\n" +
-	"\x19livekit/livekit_rtc.proto\x12\alivekit\x1a\x1clivekit/livekit_models.proto\x1a\x12livekit/page.proto\"\xbb\r\n" +
+	"\x19livekit/livekit_rtc.proto\x12\alivekit\x1a\x1clivekit/livekit_models.proto\x1a\x12livekit/page.proto\"\xf1\r\n" +
 	"\rSignalRequest\x123\n" +
 	"\x05offer\x18\x01 \x01(\v2\x1b.livekit.SessionDescriptionH\x00R\x05offer\x125\n" +
 	"\x06answer\x18\x02 \x01(\v2\x1b.livekit.SessionDescriptionH\x00R\x06answer\x123\n" +
@@ -5320,8 +5352,10 @@ const file_livekit_livekit_rtc_proto_rawDesc = "" +
 	"\fshared_audio\x18\xe8\a \x01(\v2\x1b.livekit.SharedAudioRequestH\x00R\vsharedAudio\x12>\n" +
 	"\vfull_roster\x18\xe9\a \x01(\v2\x1a.livekit.FullRosterRequestH\x00R\n" +
 	"fullRoster\x12I\n" +
-	"\x11undecodable_video\x18\xea\a \x01(\v2\x19.livekit.UndecodableVideoH\x00R\x10undecodableVideoB\t\n" +
-	"\amessage\"\xc5\x11\n" +
+	"\x11undecodable_video\x18\xea\a \x01(\v2\x19.livekit.UndecodableVideoH\x00R\x10undecodableVideo\x124\n" +
+	"\n" +
+	"key_packet\x18\xeb\a \x01(\v2\x12.livekit.KeyPacketH\x00R\tkeyPacketB\t\n" +
+	"\amessage\"\xfb\x11\n" +
 	"\x0eSignalResponse\x12+\n" +
 	"\x04join\x18\x01 \x01(\v2\x15.livekit.JoinResponseH\x00R\x04join\x125\n" +
 	"\x06answer\x18\x02 \x01(\v2\x1b.livekit.SessionDescriptionH\x00R\x06answer\x123\n" +
@@ -5356,7 +5390,9 @@ const file_livekit_livekit_rtc_proto_rawDesc = "" +
 	"\x1ddata_track_subscriber_handles\x18\x1d \x01(\v2#.livekit.DataTrackSubscriberHandlesH\x00R\x1adataTrackSubscriberHandles\x12Y\n" +
 	"\x18store_data_blob_response\x18\x1e \x01(\v2\x1e.livekit.StoreDataBlobResponseH\x00R\x15storeDataBlobResponse\x12S\n" +
 	"\x16get_data_blob_response\x18\x1f \x01(\v2\x1c.livekit.GetDataBlobResponseH\x00R\x13getDataBlobResponse\x12:\n" +
-	"\fdata_receipt\x18\xe8\a \x01(\v2\x14.livekit.DataReceiptH\x00R\vdataReceiptB\t\n" +
+	"\fdata_receipt\x18\xe8\a \x01(\v2\x14.livekit.DataReceiptH\x00R\vdataReceipt\x124\n" +
+	"\n" +
+	"key_packet\x18\xe9\a \x01(\v2\x12.livekit.KeyPacketH\x00R\tkeyPacketB\t\n" +
 	"\amessage\"\xa5\x01\n" +
 	"\x12WrappedJoinRequest\x12I\n" +
 	"\vcompression\x18\x01 \x01(\x0e2'.livekit.WrappedJoinRequest.CompressionR\vcompression\x12!\n" +
@@ -5800,37 +5836,38 @@ var file_livekit_livekit_rtc_proto_goTypes = []any{
 	(*SharedAudioRequest)(nil),            // 70: livekit.SharedAudioRequest
 	(*FullRosterRequest)(nil),             // 71: livekit.FullRosterRequest
 	(*UndecodableVideo)(nil),              // 72: livekit.UndecodableVideo
-	(*DataReceipt)(nil),                   // 73: livekit.DataReceipt
-	(*ClientInfo)(nil),                    // 74: livekit.ClientInfo
-	(ReconnectReason)(0),                  // 75: livekit.ReconnectReason
-	(*Room)(nil),                          // 76: livekit.Room
-	(*ParticipantInfo)(nil),               // 77: livekit.ParticipantInfo
-	(*ICEServer)(nil),                     // 78: livekit.ICEServer
-	(*ClientConfiguration)(nil),           // 79: livekit.ClientConfiguration
-	(*ServerInfo)(nil),                    // 80: livekit.ServerInfo
-	(*Codec)(nil),                         // 81: livekit.Codec
-	(TrackType)(0),                        // 82: livekit.TrackType
-	(TrackSource)(0),                      // 83: livekit.TrackSource
-	(*VideoLayer)(nil),                    // 84: livekit.VideoLayer
-	(Encryption_Type)(0),                  // 85: livekit.Encryption.Type
-	(BackupCodecPolicy)(0),                // 86: livekit.BackupCodecPolicy
-	(AudioTrackFeature)(0),                // 87: livekit.AudioTrackFeature
-	(PacketTrailerFeature)(0),             // 88: livekit.PacketTrailerFeature
-	(VideoLayer_Mode)(0),                  // 89: livekit.VideoLayer.Mode
-	(*ParticipantTracks)(nil),             // 90: livekit.ParticipantTracks
-	(VideoQuality)(0),                     // 91: livekit.VideoQuality
-	(DisconnectReason)(0),                 // 92: livekit.DisconnectReason
-	(*RegionSettings)(nil),                // 93: livekit.RegionSettings
-	(*TrackInfo)(nil),                     // 94: livekit.TrackInfo
-	(*SpeakerInfo)(nil),                   // 95: livekit.SpeakerInfo
-	(ConnectionQuality)(0),                // 96: livekit.ConnectionQuality
-	(SubscriptionError)(0),                // 97: livekit.SubscriptionError
-	(*DataTrackFrameEncoding)(nil),        // 98: livekit.DataTrackFrameEncoding
-	(*DataTrackSchemaId)(nil),             // 99: livekit.DataTrackSchemaId
-	(*DataTrackInfo)(nil),                 // 100: livekit.DataTrackInfo
-	(*DataBlob)(nil),                      // 101: livekit.DataBlob
-	(*DataBlobKey)(nil),                   // 102: livekit.DataBlobKey
-	(*DataTrackSubscriptionOptions)(nil),  // 103: livekit.DataTrackSubscriptionOptions
+	(*KeyPacket)(nil),                     // 73: livekit.KeyPacket
+	(*DataReceipt)(nil),                   // 74: livekit.DataReceipt
+	(*ClientInfo)(nil),                    // 75: livekit.ClientInfo
+	(ReconnectReason)(0),                  // 76: livekit.ReconnectReason
+	(*Room)(nil),                          // 77: livekit.Room
+	(*ParticipantInfo)(nil),               // 78: livekit.ParticipantInfo
+	(*ICEServer)(nil),                     // 79: livekit.ICEServer
+	(*ClientConfiguration)(nil),           // 80: livekit.ClientConfiguration
+	(*ServerInfo)(nil),                    // 81: livekit.ServerInfo
+	(*Codec)(nil),                         // 82: livekit.Codec
+	(TrackType)(0),                        // 83: livekit.TrackType
+	(TrackSource)(0),                      // 84: livekit.TrackSource
+	(*VideoLayer)(nil),                    // 85: livekit.VideoLayer
+	(Encryption_Type)(0),                  // 86: livekit.Encryption.Type
+	(BackupCodecPolicy)(0),                // 87: livekit.BackupCodecPolicy
+	(AudioTrackFeature)(0),                // 88: livekit.AudioTrackFeature
+	(PacketTrailerFeature)(0),             // 89: livekit.PacketTrailerFeature
+	(VideoLayer_Mode)(0),                  // 90: livekit.VideoLayer.Mode
+	(*ParticipantTracks)(nil),             // 91: livekit.ParticipantTracks
+	(VideoQuality)(0),                     // 92: livekit.VideoQuality
+	(DisconnectReason)(0),                 // 93: livekit.DisconnectReason
+	(*RegionSettings)(nil),                // 94: livekit.RegionSettings
+	(*TrackInfo)(nil),                     // 95: livekit.TrackInfo
+	(*SpeakerInfo)(nil),                   // 96: livekit.SpeakerInfo
+	(ConnectionQuality)(0),                // 97: livekit.ConnectionQuality
+	(SubscriptionError)(0),                // 98: livekit.SubscriptionError
+	(*DataTrackFrameEncoding)(nil),        // 99: livekit.DataTrackFrameEncoding
+	(*DataTrackSchemaId)(nil),             // 100: livekit.DataTrackSchemaId
+	(*DataTrackInfo)(nil),                 // 101: livekit.DataTrackInfo
+	(*DataBlob)(nil),                      // 102: livekit.DataBlob
+	(*DataBlobKey)(nil),                   // 103: livekit.DataBlobKey
+	(*DataTrackSubscriptionOptions)(nil),  // 104: livekit.DataTrackSubscriptionOptions
 }
 var file_livekit_livekit_rtc_proto_depIdxs = []int32{
 	15,  // 0: livekit.SignalRequest.offer:type_name -> livekit.SessionDescription
@@ -5857,128 +5894,130 @@ var file_livekit_livekit_rtc_proto_depIdxs = []int32{
 	70,  // 21: livekit.SignalRequest.shared_audio:type_name -> livekit.SharedAudioRequest
 	71,  // 22: livekit.SignalRequest.full_roster:type_name -> livekit.FullRosterRequest
 	72,  // 23: livekit.SignalRequest.undecodable_video:type_name -> livekit.UndecodableVideo
-	12,  // 24: livekit.SignalResponse.join:type_name -> livekit.JoinResponse
-	15,  // 25: livekit.SignalResponse.answer:type_name -> livekit.SessionDescription
-	15,  // 26: livekit.SignalResponse.offer:type_name -> livekit.SessionDescription
-	16,  // 27: livekit.SignalResponse.trickle:type_name -> livekit.TrickleRequest
-	27,  // 28: livekit.SignalResponse.update:type_name -> livekit.ParticipantUpdate
-	24,  // 29: livekit.SignalResponse.track_published:type_name -> livekit.TrackPublishedResponse
-	20,  // 30: livekit.SignalResponse.leave:type_name -> livekit.LeaveRequest
-	26,  // 31: livekit.SignalResponse.mute:type_name -> livekit.MuteTrackRequest
-	28,  // 32: livekit.SignalResponse.speakers_changed:type_name -> livekit.SpeakersChanged
-	29,  // 33: livekit.SignalResponse.room_update:type_name -> livekit.RoomUpdate
-	30,  // 34: livekit.SignalResponse.connection_quality:type_name -> livekit.ConnectionQualityUpdate
-	32,  // 35: livekit.SignalResponse.stream_state_update:type_name -> livekit.StreamStateUpdate
-	34,  // 36: livekit.SignalResponse.subscribed_quality_update:type_name -> livekit.SubscribedQualityUpdate
-	41,  // 37: livekit.SignalResponse.subscription_permission_update:type_name -> livekit.SubscriptionPermissionUpdate
-	25,  // 38: livekit.SignalResponse.track_unpublished:type_name -> livekit.TrackUnpublishedResponse
-	21,  // 39: livekit.SignalResponse.reconnect:type_name -> livekit.ReconnectResponse
-	48,  // 40: livekit.SignalResponse.pong_resp:type_name -> livekit.Pong
-	42,  // 41: livekit.SignalResponse.subscription_response:type_name -> livekit.SubscriptionResponse
-	23,  // 42: livekit.SignalResponse.request_response:type_name -> livekit.RequestResponse
-	43,  // 43: livekit.SignalResponse.track_subscribed:type_name -> livekit.TrackSubscribed
-	49,  // 44: livekit.SignalResponse.room_moved:type_name -> livekit.RoomMovedResponse
-	50,  // 45: livekit.SignalResponse.media_sections_requirement:type_name -> livekit.MediaSectionsRequirement
-	37,  // 46: livekit.SignalResponse.subscribed_audio_codec_update:type_name -> livekit.SubscribedAudioCodecUpdate
-	55,  // 47: livekit.SignalResponse.publish_data_track_response:type_name -> livekit.PublishDataTrackResponse
-	57,  // 48: livekit.SignalResponse.unpublish_data_track_response:type_name -> livekit.UnpublishDataTrackResponse
-	58,  // 49: livekit.SignalResponse.data_track_subscriber_handles:type_name -> livekit.DataTrackSubscriberHandles
-	61,  // 50: livekit.SignalResponse.store_data_blob_response:type_name -> livekit.StoreDataBlobResponse
-	63,  // 51: livekit.SignalResponse.get_data_blob_response:type_name -> livekit.GetDataBlobResponse
-	73,  // 52: livekit.SignalResponse.data_receipt:type_name -> livekit.DataReceipt
-	4,   // 53: livekit.WrappedJoinRequest.compression:type_name -> livekit.WrappedJoinRequest.Compression
-	74,  // 54: livekit.JoinRequest.client_info:type_name -> livekit.ClientInfo
-	11,  // 55: livekit.JoinRequest.connection_settings:type_name -> livekit.ConnectionSettings
-	64,  // 56: livekit.JoinRequest.participant_attributes:type_name -> livekit.JoinRequest.ParticipantAttributesEntry
-	13,  // 57: livekit.JoinRequest.add_track_requests:type_name -> livekit.AddTrackRequest
-	15,  // 58: livekit.JoinRequest.publisher_offer:type_name -> livekit.SessionDescription
-	75,  // 59: livekit.JoinRequest.reconnect_reason:type_name -> livekit.ReconnectReason
-	14,  // 60: livekit.JoinRequest.sync_state:type_name -> livekit.SyncState
-	76,  // 61: livekit.JoinResponse.room:type_name -> livekit.Room
-	77,  // 62: livekit.JoinResponse.participant:type_name -> livekit.ParticipantInfo
-	77,  // 63: livekit.JoinResponse.other_participants:type_name -> livekit.ParticipantInfo
-	78,  // 64: livekit.JoinResponse.ice_servers:type_name -> livekit.ICEServer
-	79,  // 65: livekit.JoinResponse.client_configuration:type_name -> livekit.ClientConfiguration
-	80,  // 66: livekit.JoinResponse.server_info:type_name -> livekit.ServerInfo
-	81,  // 67: livekit.JoinResponse.enabled_publish_codecs:type_name -> livekit.Codec
-	82,  // 68: livekit.AddTrackRequest.type:type_name -> livekit.TrackType
-	83,  // 69: livekit.AddTrackRequest.source:type_name -> livekit.TrackSource
-	84,  // 70: livekit.AddTrackRequest.layers:type_name -> livekit.VideoLayer
-	17,  // 71: livekit.AddTrackRequest.simulcast_codecs:type_name -> livekit.SimulcastCodec
-	85,  // 72: livekit.AddTrackRequest.encryption:type_name -> livekit.Encryption.Type
-	86,  // 73: livekit.AddTrackRequest.backup_codec_policy:type_name -> livekit.BackupCodecPolicy
-	87,  // 74: livekit.AddTrackRequest.audio_features:type_name -> livekit.AudioTrackFeature
-	88,  // 75: livekit.AddTrackRequest.packet_trailer_features:type_name -> livekit.PacketTrailerFeature
-	15,  // 76: livekit.SyncState.answer:type_name -> livekit.SessionDescription
-	18,  // 77: livekit.SyncState.subscription:type_name -> livekit.UpdateSubscription
-	24,  // 78: livekit.SyncState.publish_tracks:type_name -> livekit.TrackPublishedResponse
-	52,  // 79: livekit.SyncState.data_channels:type_name -> livekit.DataChannelInfo
-	15,  // 80: livekit.SyncState.offer:type_name -> livekit.SessionDescription
-	53,  // 81: livekit.SyncState.datachannel_receive_states:type_name -> livekit.DataChannelReceiveState
-	55,  // 82: livekit.SyncState.publish_data_tracks:type_name -> livekit.PublishDataTrackResponse
-	59,  // 83: livekit.SyncState.data_subscription:type_name -> livekit.UpdateDataSubscription
-	65,  // 84: livekit.SessionDescription.mid_to_track_id:type_name -> livekit.SessionDescription.MidToTrackIdEntry
-	0,   // 85: livekit.TrickleRequest.target:type_name -> livekit.SignalTarget
-	84,  // 86: livekit.SimulcastCodec.layers:type_name -> livekit.VideoLayer
-	89,  // 87: livekit.SimulcastCodec.video_layer_mode:type_name -> livekit.VideoLayer.Mode
-	90,  // 88: livekit.UpdateSubscription.participant_tracks:type_name -> livekit.ParticipantTracks
-	91,  // 89: livekit.UpdateTrackSettings.quality:type_name -> livekit.VideoQuality
-	92,  // 90: livekit.LeaveRequest.reason:type_name -> livekit.DisconnectReason
-	5,   // 91: livekit.LeaveRequest.action:type_name -> livekit.LeaveRequest.Action
-	93,  // 92: livekit.LeaveRequest.regions:type_name -> livekit.RegionSettings
-	78,  // 93: livekit.ReconnectResponse.ice_servers:type_name -> livekit.ICEServer
-	79,  // 94: livekit.ReconnectResponse.client_configuration:type_name -> livekit.ClientConfiguration
-	80,  // 95: livekit.ReconnectResponse.server_info:type_name -> livekit.ServerInfo
-	66,  // 96: livekit.UpdateParticipantMetadata.attributes:type_name -> livekit.UpdateParticipantMetadata.AttributesEntry
-	6,   // 97: livekit.RequestResponse.reason:type_name -> livekit.RequestResponse.Reason
-	16,  // 98: livekit.RequestResponse.trickle:type_name -> livekit.TrickleRequest
-	13,  // 99: livekit.RequestResponse.add_track:type_name -> livekit.AddTrackRequest
-	26,  // 100: livekit.RequestResponse.mute:type_name -> livekit.MuteTrackRequest
-	22,  // 101: livekit.RequestResponse.update_metadata:type_name -> livekit.UpdateParticipantMetadata
-	45,  // 102: livekit.RequestResponse.update_audio_track:type_name -> livekit.UpdateLocalAudioTrack
-	46,  // 103: livekit.RequestResponse.update_video_track:type_name -> livekit.UpdateLocalVideoTrack
-	54,  // 104: livekit.RequestResponse.publish_data_track:type_name -> livekit.PublishDataTrackRequest
-	56,  // 105: livekit.RequestResponse.unpublish_data_track:type_name -> livekit.UnpublishDataTrackRequest
-	94,  // 106: livekit.TrackPublishedResponse.track:type_name -> livekit.TrackInfo
-	77,  // 107: livekit.ParticipantUpdate.participants:type_name -> livekit.ParticipantInfo
-	95,  // 108: livekit.SpeakersChanged.speakers:type_name -> livekit.SpeakerInfo
-	76,  // 109: livekit.RoomUpdate.room:type_name -> livekit.Room
-	31,  // 110: livekit.ConnectionQualityUpdate.updates:type_name -> livekit.ConnectionQualityInfo
-	96,  // 111: livekit.ConnectionQualityInfo.quality:type_name -> livekit.ConnectionQuality
-	33,  // 112: livekit.StreamStateUpdate.stream_states:type_name -> livekit.StreamStateInfo
-	1,   // 113: livekit.StreamStateInfo.state:type_name -> livekit.StreamState
-	36,  // 114: livekit.SubscribedQualityUpdate.subscribed_qualities:type_name -> livekit.SubscribedQuality
-	35,  // 115: livekit.SubscribedQualityUpdate.subscribed_codecs:type_name -> livekit.SubscribedCodec
-	36,  // 116: livekit.SubscribedCodec.qualities:type_name -> livekit.SubscribedQuality
-	91,  // 117: livekit.SubscribedQuality.quality:type_name -> livekit.VideoQuality
-	38,  // 118: livekit.SubscribedAudioCodecUpdate.subscribed_audio_codecs:type_name -> livekit.SubscribedAudioCodec
-	40,  // 119: livekit.SubscriptionPermission.track_permissions:type_name -> livekit.TrackPermission
-	97,  // 120: livekit.SubscriptionResponse.err:type_name -> livekit.SubscriptionError
-	84,  // 121: livekit.UpdateVideoLayers.layers:type_name -> livekit.VideoLayer
-	87,  // 122: livekit.UpdateLocalAudioTrack.features:type_name -> livekit.AudioTrackFeature
-	76,  // 123: livekit.RoomMovedResponse.room:type_name -> livekit.Room
-	77,  // 124: livekit.RoomMovedResponse.participant:type_name -> livekit.ParticipantInfo
-	77,  // 125: livekit.RoomMovedResponse.other_participants:type_name -> livekit.ParticipantInfo
-	3,   // 126: livekit.SimulateScenario.switch_candidate_protocol:type_name -> livekit.CandidateProtocol
-	0,   // 127: livekit.DataChannelInfo.target:type_name -> livekit.SignalTarget
-	85,  // 128: livekit.PublishDataTrackRequest.encryption:type_name -> livekit.Encryption.Type
-	98,  // 129: livekit.PublishDataTrackRequest.frame_encoding:type_name -> livekit.DataTrackFrameEncoding
-	99,  // 130: livekit.PublishDataTrackRequest.schema:type_name -> livekit.DataTrackSchemaId
-	100, // 131: livekit.PublishDataTrackResponse.info:type_name -> livekit.DataTrackInfo
-	100, // 132: livekit.UnpublishDataTrackResponse.info:type_name -> livekit.DataTrackInfo
-	68,  // 133: livekit.DataTrackSubscriberHandles.sub_handles:type_name -> livekit.DataTrackSubscriberHandles.SubHandlesEntry
-	69,  // 134: livekit.UpdateDataSubscription.updates:type_name -> livekit.UpdateDataSubscription.Update
-	101, // 135: livekit.StoreDataBlobRequest.blob:type_name -> livekit.DataBlob
-	102, // 136: livekit.StoreDataBlobResponse.key:type_name -> livekit.DataBlobKey
-	102, // 137: livekit.GetDataBlobRequest.key:type_name -> livekit.DataBlobKey
-	101, // 138: livekit.GetDataBlobResponse.blob:type_name -> livekit.DataBlob
-	67,  // 139: livekit.DataTrackSubscriberHandles.SubHandlesEntry.value:type_name -> livekit.DataTrackSubscriberHandles.PublishedDataTrack
-	103, // 140: livekit.UpdateDataSubscription.Update.options:type_name -> livekit.DataTrackSubscriptionOptions
-	141, // [141:141] is the sub-list for method output_type
-	141, // [141:141] is the sub-list for method input_type
-	141, // [141:141] is the sub-list for extension type_name
-	141, // [141:141] is the sub-list for extension extendee
-	0,   // [0:141] is the sub-list for field type_name
+	73,  // 24: livekit.SignalRequest.key_packet:type_name -> livekit.KeyPacket
+	12,  // 25: livekit.SignalResponse.join:type_name -> livekit.JoinResponse
+	15,  // 26: livekit.SignalResponse.answer:type_name -> livekit.SessionDescription
+	15,  // 27: livekit.SignalResponse.offer:type_name -> livekit.SessionDescription
+	16,  // 28: livekit.SignalResponse.trickle:type_name -> livekit.TrickleRequest
+	27,  // 29: livekit.SignalResponse.update:type_name -> livekit.ParticipantUpdate
+	24,  // 30: livekit.SignalResponse.track_published:type_name -> livekit.TrackPublishedResponse
+	20,  // 31: livekit.SignalResponse.leave:type_name -> livekit.LeaveRequest
+	26,  // 32: livekit.SignalResponse.mute:type_name -> livekit.MuteTrackRequest
+	28,  // 33: livekit.SignalResponse.speakers_changed:type_name -> livekit.SpeakersChanged
+	29,  // 34: livekit.SignalResponse.room_update:type_name -> livekit.RoomUpdate
+	30,  // 35: livekit.SignalResponse.connection_quality:type_name -> livekit.ConnectionQualityUpdate
+	32,  // 36: livekit.SignalResponse.stream_state_update:type_name -> livekit.StreamStateUpdate
+	34,  // 37: livekit.SignalResponse.subscribed_quality_update:type_name -> livekit.SubscribedQualityUpdate
+	41,  // 38: livekit.SignalResponse.subscription_permission_update:type_name -> livekit.SubscriptionPermissionUpdate
+	25,  // 39: livekit.SignalResponse.track_unpublished:type_name -> livekit.TrackUnpublishedResponse
+	21,  // 40: livekit.SignalResponse.reconnect:type_name -> livekit.ReconnectResponse
+	48,  // 41: livekit.SignalResponse.pong_resp:type_name -> livekit.Pong
+	42,  // 42: livekit.SignalResponse.subscription_response:type_name -> livekit.SubscriptionResponse
+	23,  // 43: livekit.SignalResponse.request_response:type_name -> livekit.RequestResponse
+	43,  // 44: livekit.SignalResponse.track_subscribed:type_name -> livekit.TrackSubscribed
+	49,  // 45: livekit.SignalResponse.room_moved:type_name -> livekit.RoomMovedResponse
+	50,  // 46: livekit.SignalResponse.media_sections_requirement:type_name -> livekit.MediaSectionsRequirement
+	37,  // 47: livekit.SignalResponse.subscribed_audio_codec_update:type_name -> livekit.SubscribedAudioCodecUpdate
+	55,  // 48: livekit.SignalResponse.publish_data_track_response:type_name -> livekit.PublishDataTrackResponse
+	57,  // 49: livekit.SignalResponse.unpublish_data_track_response:type_name -> livekit.UnpublishDataTrackResponse
+	58,  // 50: livekit.SignalResponse.data_track_subscriber_handles:type_name -> livekit.DataTrackSubscriberHandles
+	61,  // 51: livekit.SignalResponse.store_data_blob_response:type_name -> livekit.StoreDataBlobResponse
+	63,  // 52: livekit.SignalResponse.get_data_blob_response:type_name -> livekit.GetDataBlobResponse
+	74,  // 53: livekit.SignalResponse.data_receipt:type_name -> livekit.DataReceipt
+	73,  // 54: livekit.SignalResponse.key_packet:type_name -> livekit.KeyPacket
+	4,   // 55: livekit.WrappedJoinRequest.compression:type_name -> livekit.WrappedJoinRequest.Compression
+	75,  // 56: livekit.JoinRequest.client_info:type_name -> livekit.ClientInfo
+	11,  // 57: livekit.JoinRequest.connection_settings:type_name -> livekit.ConnectionSettings
+	64,  // 58: livekit.JoinRequest.participant_attributes:type_name -> livekit.JoinRequest.ParticipantAttributesEntry
+	13,  // 59: livekit.JoinRequest.add_track_requests:type_name -> livekit.AddTrackRequest
+	15,  // 60: livekit.JoinRequest.publisher_offer:type_name -> livekit.SessionDescription
+	76,  // 61: livekit.JoinRequest.reconnect_reason:type_name -> livekit.ReconnectReason
+	14,  // 62: livekit.JoinRequest.sync_state:type_name -> livekit.SyncState
+	77,  // 63: livekit.JoinResponse.room:type_name -> livekit.Room
+	78,  // 64: livekit.JoinResponse.participant:type_name -> livekit.ParticipantInfo
+	78,  // 65: livekit.JoinResponse.other_participants:type_name -> livekit.ParticipantInfo
+	79,  // 66: livekit.JoinResponse.ice_servers:type_name -> livekit.ICEServer
+	80,  // 67: livekit.JoinResponse.client_configuration:type_name -> livekit.ClientConfiguration
+	81,  // 68: livekit.JoinResponse.server_info:type_name -> livekit.ServerInfo
+	82,  // 69: livekit.JoinResponse.enabled_publish_codecs:type_name -> livekit.Codec
+	83,  // 70: livekit.AddTrackRequest.type:type_name -> livekit.TrackType
+	84,  // 71: livekit.AddTrackRequest.source:type_name -> livekit.TrackSource
+	85,  // 72: livekit.AddTrackRequest.layers:type_name -> livekit.VideoLayer
+	17,  // 73: livekit.AddTrackRequest.simulcast_codecs:type_name -> livekit.SimulcastCodec
+	86,  // 74: livekit.AddTrackRequest.encryption:type_name -> livekit.Encryption.Type
+	87,  // 75: livekit.AddTrackRequest.backup_codec_policy:type_name -> livekit.BackupCodecPolicy
+	88,  // 76: livekit.AddTrackRequest.audio_features:type_name -> livekit.AudioTrackFeature
+	89,  // 77: livekit.AddTrackRequest.packet_trailer_features:type_name -> livekit.PacketTrailerFeature
+	15,  // 78: livekit.SyncState.answer:type_name -> livekit.SessionDescription
+	18,  // 79: livekit.SyncState.subscription:type_name -> livekit.UpdateSubscription
+	24,  // 80: livekit.SyncState.publish_tracks:type_name -> livekit.TrackPublishedResponse
+	52,  // 81: livekit.SyncState.data_channels:type_name -> livekit.DataChannelInfo
+	15,  // 82: livekit.SyncState.offer:type_name -> livekit.SessionDescription
+	53,  // 83: livekit.SyncState.datachannel_receive_states:type_name -> livekit.DataChannelReceiveState
+	55,  // 84: livekit.SyncState.publish_data_tracks:type_name -> livekit.PublishDataTrackResponse
+	59,  // 85: livekit.SyncState.data_subscription:type_name -> livekit.UpdateDataSubscription
+	65,  // 86: livekit.SessionDescription.mid_to_track_id:type_name -> livekit.SessionDescription.MidToTrackIdEntry
+	0,   // 87: livekit.TrickleRequest.target:type_name -> livekit.SignalTarget
+	85,  // 88: livekit.SimulcastCodec.layers:type_name -> livekit.VideoLayer
+	90,  // 89: livekit.SimulcastCodec.video_layer_mode:type_name -> livekit.VideoLayer.Mode
+	91,  // 90: livekit.UpdateSubscription.participant_tracks:type_name -> livekit.ParticipantTracks
+	92,  // 91: livekit.UpdateTrackSettings.quality:type_name -> livekit.VideoQuality
+	93,  // 92: livekit.LeaveRequest.reason:type_name -> livekit.DisconnectReason
+	5,   // 93: livekit.LeaveRequest.action:type_name -> livekit.LeaveRequest.Action
+	94,  // 94: livekit.LeaveRequest.regions:type_name -> livekit.RegionSettings
+	79,  // 95: livekit.ReconnectResponse.ice_servers:type_name -> livekit.ICEServer
+	80,  // 96: livekit.ReconnectResponse.client_configuration:type_name -> livekit.ClientConfiguration
+	81,  // 97: livekit.ReconnectResponse.server_info:type_name -> livekit.ServerInfo
+	66,  // 98: livekit.UpdateParticipantMetadata.attributes:type_name -> livekit.UpdateParticipantMetadata.AttributesEntry
+	6,   // 99: livekit.RequestResponse.reason:type_name -> livekit.RequestResponse.Reason
+	16,  // 100: livekit.RequestResponse.trickle:type_name -> livekit.TrickleRequest
+	13,  // 101: livekit.RequestResponse.add_track:type_name -> livekit.AddTrackRequest
+	26,  // 102: livekit.RequestResponse.mute:type_name -> livekit.MuteTrackRequest
+	22,  // 103: livekit.RequestResponse.update_metadata:type_name -> livekit.UpdateParticipantMetadata
+	45,  // 104: livekit.RequestResponse.update_audio_track:type_name -> livekit.UpdateLocalAudioTrack
+	46,  // 105: livekit.RequestResponse.update_video_track:type_name -> livekit.UpdateLocalVideoTrack
+	54,  // 106: livekit.RequestResponse.publish_data_track:type_name -> livekit.PublishDataTrackRequest
+	56,  // 107: livekit.RequestResponse.unpublish_data_track:type_name -> livekit.UnpublishDataTrackRequest
+	95,  // 108: livekit.TrackPublishedResponse.track:type_name -> livekit.TrackInfo
+	78,  // 109: livekit.ParticipantUpdate.participants:type_name -> livekit.ParticipantInfo
+	96,  // 110: livekit.SpeakersChanged.speakers:type_name -> livekit.SpeakerInfo
+	77,  // 111: livekit.RoomUpdate.room:type_name -> livekit.Room
+	31,  // 112: livekit.ConnectionQualityUpdate.updates:type_name -> livekit.ConnectionQualityInfo
+	97,  // 113: livekit.ConnectionQualityInfo.quality:type_name -> livekit.ConnectionQuality
+	33,  // 114: livekit.StreamStateUpdate.stream_states:type_name -> livekit.StreamStateInfo
+	1,   // 115: livekit.StreamStateInfo.state:type_name -> livekit.StreamState
+	36,  // 116: livekit.SubscribedQualityUpdate.subscribed_qualities:type_name -> livekit.SubscribedQuality
+	35,  // 117: livekit.SubscribedQualityUpdate.subscribed_codecs:type_name -> livekit.SubscribedCodec
+	36,  // 118: livekit.SubscribedCodec.qualities:type_name -> livekit.SubscribedQuality
+	92,  // 119: livekit.SubscribedQuality.quality:type_name -> livekit.VideoQuality
+	38,  // 120: livekit.SubscribedAudioCodecUpdate.subscribed_audio_codecs:type_name -> livekit.SubscribedAudioCodec
+	40,  // 121: livekit.SubscriptionPermission.track_permissions:type_name -> livekit.TrackPermission
+	98,  // 122: livekit.SubscriptionResponse.err:type_name -> livekit.SubscriptionError
+	85,  // 123: livekit.UpdateVideoLayers.layers:type_name -> livekit.VideoLayer
+	88,  // 124: livekit.UpdateLocalAudioTrack.features:type_name -> livekit.AudioTrackFeature
+	77,  // 125: livekit.RoomMovedResponse.room:type_name -> livekit.Room
+	78,  // 126: livekit.RoomMovedResponse.participant:type_name -> livekit.ParticipantInfo
+	78,  // 127: livekit.RoomMovedResponse.other_participants:type_name -> livekit.ParticipantInfo
+	3,   // 128: livekit.SimulateScenario.switch_candidate_protocol:type_name -> livekit.CandidateProtocol
+	0,   // 129: livekit.DataChannelInfo.target:type_name -> livekit.SignalTarget
+	86,  // 130: livekit.PublishDataTrackRequest.encryption:type_name -> livekit.Encryption.Type
+	99,  // 131: livekit.PublishDataTrackRequest.frame_encoding:type_name -> livekit.DataTrackFrameEncoding
+	100, // 132: livekit.PublishDataTrackRequest.schema:type_name -> livekit.DataTrackSchemaId
+	101, // 133: livekit.PublishDataTrackResponse.info:type_name -> livekit.DataTrackInfo
+	101, // 134: livekit.UnpublishDataTrackResponse.info:type_name -> livekit.DataTrackInfo
+	68,  // 135: livekit.DataTrackSubscriberHandles.sub_handles:type_name -> livekit.DataTrackSubscriberHandles.SubHandlesEntry
+	69,  // 136: livekit.UpdateDataSubscription.updates:type_name -> livekit.UpdateDataSubscription.Update
+	102, // 137: livekit.StoreDataBlobRequest.blob:type_name -> livekit.DataBlob
+	103, // 138: livekit.StoreDataBlobResponse.key:type_name -> livekit.DataBlobKey
+	103, // 139: livekit.GetDataBlobRequest.key:type_name -> livekit.DataBlobKey
+	102, // 140: livekit.GetDataBlobResponse.blob:type_name -> livekit.DataBlob
+	67,  // 141: livekit.DataTrackSubscriberHandles.SubHandlesEntry.value:type_name -> livekit.DataTrackSubscriberHandles.PublishedDataTrack
+	104, // 142: livekit.UpdateDataSubscription.Update.options:type_name -> livekit.DataTrackSubscriptionOptions
+	143, // [143:143] is the sub-list for method output_type
+	143, // [143:143] is the sub-list for method input_type
+	143, // [143:143] is the sub-list for extension type_name
+	143, // [143:143] is the sub-list for extension extendee
+	0,   // [0:143] is the sub-list for field type_name
 }
 
 func init() { file_livekit_livekit_rtc_proto_init() }
@@ -6014,6 +6053,7 @@ func file_livekit_livekit_rtc_proto_init() {
 		(*SignalRequest_SharedAudio)(nil),
 		(*SignalRequest_FullRoster)(nil),
 		(*SignalRequest_UndecodableVideo)(nil),
+		(*SignalRequest_KeyPacket)(nil),
 	}
 	file_livekit_livekit_rtc_proto_msgTypes[1].OneofWrappers = []any{
 		(*SignalResponse_Join)(nil),
@@ -6047,6 +6087,7 @@ func file_livekit_livekit_rtc_proto_init() {
 		(*SignalResponse_StoreDataBlobResponse)(nil),
 		(*SignalResponse_GetDataBlobResponse)(nil),
 		(*SignalResponse_DataReceipt)(nil),
+		(*SignalResponse_KeyPacket)(nil),
 	}
 	file_livekit_livekit_rtc_proto_msgTypes[4].OneofWrappers = []any{}
 	file_livekit_livekit_rtc_proto_msgTypes[16].OneofWrappers = []any{

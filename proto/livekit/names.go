@@ -44,6 +44,8 @@ const (
 	AffiliationAttribute = "maille.affiliation"
 	// EncryptedAttribute is "true" for each participant of an end-to-end encrypted meeting.
 	EncryptedAttribute = "maille.encrypted"
+	// KeyVersionAttribute holds the KeyEnvelope_Version of such a participant's page.
+	KeyVersionAttribute = "maille.key_version"
 	// PrivateChatOffAttribute is "true" while the hosts have turned off private messages.
 	PrivateChatOffAttribute = "maille.private_chat_off"
 	// SidelinedAttribute is "true" while a participant may receive nothing from the room. Afterwards it holds the time

@@ -267,6 +267,52 @@ func (x *DataReceipt) GetSequence() uint32 {
 	return 0
 }
 
+// A packet of the key agreement (see keys.proto). The signalling connection is up before the data channels, so a
+// newcomer sends it there, and the node answers there for a few seconds.
+type KeyPacket struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Packet        []byte                 `protobuf:"bytes,1,opt,name=packet,proto3" json:"packet,omitempty"` // a DataPacket
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyPacket) Reset() {
+	*x = KeyPacket{}
+	mi := &file_livekit_page_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyPacket) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyPacket) ProtoMessage() {}
+
+func (x *KeyPacket) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_page_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyPacket.ProtoReflect.Descriptor instead.
+func (*KeyPacket) Descriptor() ([]byte, []int) {
+	return file_livekit_page_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *KeyPacket) GetPacket() []byte {
+	if x != nil {
+		return x.Packet
+	}
+	return nil
+}
+
 var File_livekit_page_proto protoreflect.FileDescriptor
 
 const file_livekit_page_proto_rawDesc = "" +
@@ -284,7 +330,9 @@ const file_livekit_page_proto_rawDesc = "" +
 	"\x10UndecodableVideo\x12\x1b\n" +
 	"\ttrack_sid\x18\x01 \x01(\tR\btrackSid\")\n" +
 	"\vDataReceipt\x12\x1a\n" +
-	"\bsequence\x18\x01 \x01(\rR\bsequenceB\x1eZ\x1cmaille/proto/livekit;livekitb\x06proto3"
+	"\bsequence\x18\x01 \x01(\rR\bsequence\"#\n" +
+	"\tKeyPacket\x12\x16\n" +
+	"\x06packet\x18\x01 \x01(\fR\x06packetB\x1eZ\x1cmaille/proto/livekit;livekitb\x06proto3"
 
 var (
 	file_livekit_page_proto_rawDescOnce sync.Once
@@ -298,13 +346,14 @@ func file_livekit_page_proto_rawDescGZIP() []byte {
 	return file_livekit_page_proto_rawDescData
 }
 
-var file_livekit_page_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_livekit_page_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_livekit_page_proto_goTypes = []any{
 	(*PageFeatures)(nil),       // 0: livekit.PageFeatures
 	(*SharedAudioRequest)(nil), // 1: livekit.SharedAudioRequest
 	(*FullRosterRequest)(nil),  // 2: livekit.FullRosterRequest
 	(*UndecodableVideo)(nil),   // 3: livekit.UndecodableVideo
 	(*DataReceipt)(nil),        // 4: livekit.DataReceipt
+	(*KeyPacket)(nil),          // 5: livekit.KeyPacket
 }
 var file_livekit_page_proto_depIdxs = []int32{
 	0, // [0:0] is the sub-list for method output_type
@@ -325,7 +374,7 @@ func file_livekit_page_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_livekit_page_proto_rawDesc), len(file_livekit_page_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -41,7 +41,8 @@ var fields = map[protoreflect.ProtoMessage]string{
 23 get_data_blob_request GetDataBlobRequest
 1000 shared_audio SharedAudioRequest
 1001 full_roster FullRosterRequest
-1002 undecodable_video UndecodableVideo`,
+1002 undecodable_video UndecodableVideo
+1003 key_packet KeyPacket`,
 	&livekit.SignalResponse{}: `1 join JoinResponse
 2 answer SessionDescription
 3 offer SessionDescription
@@ -72,7 +73,8 @@ var fields = map[protoreflect.ProtoMessage]string{
 29 data_track_subscriber_handles DataTrackSubscriberHandles
 30 store_data_blob_response StoreDataBlobResponse
 31 get_data_blob_response GetDataBlobResponse
-1000 data_receipt DataReceipt`,
+1000 data_receipt DataReceipt
+1001 key_packet KeyPacket`,
 	&livekit.SessionDescription{}: `1 type string
 2 sdp string
 3 id uint32

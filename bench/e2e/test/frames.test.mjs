@@ -9,6 +9,7 @@ import * as hpke from "../../../node/web/page/client/encryption/hpke.js";
 import { CLASSICAL, classicalKem } from "../../../node/web/page/client/encryption/kem.js";
 import { generatePrimitives } from "../../../node/web/page/client/encryption/primitives.js";
 import * as sframe from "../../../node/web/page/client/encryption/sframe.js";
+import { Keyring } from "../../../node/web/page/client/encryption/keyring.js";
 import { Receiver, Sender } from "../../../node/web/page/client/encryption/streams.js";
 import { agreeWithGo, endpointOf } from "../encryption/peer.mjs";
 import { file } from "../lib/site.mjs";
@@ -57,7 +58,12 @@ test("a wrap opens only for its recipient, channel and epoch, and a signature on
 
 /** Returns a stream from a to b in virtual time, in which a wait for a key takes 100 ms. */
 function connect() {
-  const line = { now: 1000, requests: [], onWait() {} }, ciphers = [new Cipher(), new Cipher()];
+  const line = { now: 1000, requests: [], onWait() {} }, ciphers = [new Cipher(), new Cipher()], removed = new Set();
+  ciphers[0].keyring = new Keyring(({ identity }) => !removed.has(identity));
+  line.remove = (identity) => {
+    removed.add(identity);
+    ciphers[0].keyring.review(line.now);
+  };
   const keysOf = (cipher) => ({
     cipher, now: () => line.now,
     async changed() {
@@ -66,15 +72,17 @@ function connect() {
     },
   });
   line.grant = (position, number, identities = ["a", "b"]) => {
-    const { keyring } = ciphers[position], members = identities.map((identity) => ({ identity }));
+    const { keyring } = ciphers[position], members = identities.map((identity) => ({ identity, name: identity }));
     const grant = { term: EMPTY, number, tag: number, key: new Uint8Array(32).fill(number), members, position };
-    keyring.confirm(keyring.add(grant, new Set(), line.now), line.now + 30_000);
+    const epoch = keyring.add(grant, line.now);
+    keyring.confirm(epoch, line.now + 30_000);
+    keyring.schedule(epoch, new Set(), false, line.now);
   };
   for (const position of [0, 1]) line.grant(position, 1, ["a", "b", "c"]);
   const sender = new Sender(keysOf(ciphers[0]), () => line.requests.push("sender"));
   const receiver = new Receiver(keysOf(ciphers[1]), () => line.requests.push("receiver"));
-  receiver.owner = "a";
-  return Object.assign(line, { sender, receiver, keyring: ciphers[0].keyring });
+  receiver.owner = { identity: "a", name: "a" };
+  return Object.assign(line, { sender, receiver });
 }
 
 const video = (data, mimeType = "video/vp8", keyframe = false) => ({ data, mimeType, keyframe });
@@ -104,7 +112,7 @@ test("other codecs, clear frames, noise, replayed audio and another's video are 
   const audio = opus(await sender.audio(opus(MARKER)));
   assert.equal(await receiver.video(video(concat(audio.data, [0]))), null);
   assert.deepEqual([await receiver.audio(audio), await receiver.audio(audio)], [MARKER, null]);
-  receiver.owner = "c";
+  receiver.owner = { identity: "a", name: "c" };
   assert.equal(await receiver.video(video(await sender.video(video(MARKER)))), null);
   for (let i = 0; i < 3000; i++) {
     const data = Uint8Array.from({ length: 1 + random() * 40 }, () => (random() < 0.3 ? random() * 4 : random() * 256));
@@ -130,16 +138,16 @@ test("RED keeps its headers, so a node can take the primary block, and a lost pa
 });
 
 test("after a removal, frames wait briefly for the new key, and are otherwise dropped", async () => {
-  const line = connect(), { sender, receiver, keyring } = line;
+  const line = connect(), { sender, receiver } = line;
   await sender.video(video(MARKER));
-  keyring.exclude("c", line.now);
+  line.remove("c");
   line.onWait = () => line.grant(0, 2);
   const sealed = await sender.video(video(MARKER));
   line.onWait = () => line.grant(1, 2);
   assert.deepEqual([await receiver.video(video(sealed)), line.requests], [MARKER, []]);
 
   line.onWait = () => {};
-  keyring.exclude("b", line.now);
+  line.remove("b");
   assert.deepEqual([await sender.video(video(MARKER)), await sender.audio(opus(MARKER))], [null, null]);
   line.grant(0, 3, ["a"]);
   assert.equal(await receiver.video(video(await sender.video(video(MARKER)))), null);
@@ -148,7 +156,7 @@ test("after a removal, frames wait briefly for the new key, and are otherwise dr
 });
 
 test("a frame that is being encrypted when a removal arrives is not sent", async () => {
-  const { sender, keyring, now } = connect(), sealing = sender.audio(opus(MARKER));
-  keyring.exclude("c", now);
+  const { sender, remove } = connect(), sealing = sender.audio(opus(MARKER));
+  remove("c");
   assert.equal(await sealing, null);
 });

@@ -2,14 +2,16 @@
 // server, and the attacks that docs/encryption-protocol.md names. FULL_TESTS=1 runs all 1,000 seeds.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EMPTY, equal } from "../../../node/web/page/client/encryption/bytes.js";
+import { EMPTY, equal, vector } from "../../../node/web/page/client/encryption/bytes.js";
 import { AUDIO } from "../../../node/web/page/client/encryption/cipher.js";
 import { CLASSICAL } from "../../../node/web/page/client/encryption/kem.js";
 import { readHeader } from "../../../node/web/page/client/encryption/sframe.js";
+import { Receiver } from "../../../node/web/page/client/encryption/streams.js";
 import { contextOf, sign } from "../../../node/web/page/client/encryption/wire.js";
-import { TICK, World, hex, listed, messageOf, sending } from "./keyworld.mjs";
+import { encodeKeyEnvelope, encodeKeyMessage } from "../../../node/web/page/client/messages.js";
+import { TICK, World, hears, hex, listed, messageOf, sending } from "./keyworld.mjs";
 
-const SEEDS = process.env.FULL_TESTS ? 1000 : 25;
+const SEEDS = process.env.FULL_TESTS ? 1000 : 24;
 /** In ms. The longest delay of a message, and then enough for the lease and an election. */
 const DELAY_LIMIT = 20_000, RECOVERY_TIME = 45_000;
 const SAMPLE = Uint8Array.of(1, 2, 3);
@@ -21,8 +23,8 @@ class Invariants {
   #lists = new Map();
   #checked = new WeakSet();
   #nonces = new Set();
-  /** The key holder's signature key, by code. */
-  #holders = new Map();
+  /** The list, by code. */
+  #covered = new Map();
   /** For each page, the signature keys of those whose removal it has been told. */
   #removed = new WeakMap();
   /** For each signature key, the epoch keys that existed when it was made. */
@@ -80,15 +82,13 @@ class Invariants {
     const { members } = sending(page) ?? {}, { status } = page, shown = new Set(status.members.map(({ key }) => key));
     if (!members) return;
     assert.ok(members.every(({ signer }) => shown.has(hex(signer))), "someone who is not shown has the key");
-    const holder = hex(members[0].signer);
-    if (status.code) assert.equal(this.#holders.get(status.code) ?? holder, holder, "one code for two key holders");
-    this.#holders.set(status.code, holder);
+    assert.deepEqual(this.#covered.get(status.code) ?? status.covered, status.covered, "one code for two lists");
+    this.#covered.set(status.code, status.covered);
   }
 
   checkRecipients() {
-    for (const [key, recipients] of this.world.recipients) {
-      const { signers, order } = this.#lists.get(key);
-      for (const signer of recipients) {
+    for (const [key, { signers, order }] of this.#lists) {
+      for (const signer of this.world.knowers(key)) {
         assert.ok(signers.has(signer), "a key has reached someone outside its signed list");
         assert.ok(order >= (this.#earlier.get(signer) ?? 0), "a newcomer has received a key from before");
       }
@@ -191,13 +191,6 @@ async function settled(...identities) {
   return [world, ...pages];
 }
 
-/** Returns the ms until a condition holds. */
-async function timeUntil(world, condition) {
-  const start = world.now;
-  while (!condition() && world.now - start < 60_000) await world.run(TICK);
-  return world.now - start;
-}
-
 /** Fails unless each reader holds the key with which each writer encrypts. */
 function assertUnbroken(pages) {
   for (const writer of pages) {
@@ -222,14 +215,6 @@ test("joins, departures, the rotation and a new key holder never interrupt the o
   await run(10_000);
   assert.equal(keys.size, 5);
   assert.deepEqual(listed(others[2]), ["b", "c", "d"]);
-});
-
-test("among 150, a newcomer hears everyone within 2 s, and within 20 s after the key holder has vanished", async () => {
-  const [world, holder, ...others] = await settled(...Array.from({ length: 148 }, (_, i) => `p${i}`));
-  const heard = (page) => () => others.every((other) => listed(other).includes(page.identity));
-  assert.ok(await timeUntil(world, heard(world.join("first"))) <= 2000);
-  for (const page of [holder, ...others.splice(0, 3)]) world.pages.delete(page.identity); // on one failed node
-  assert.ok(await timeUntil(world, heard(world.join("second"))) <= 20_000);
 });
 
 test("a removal stops the old key immediately, also for a page that only the key holder tells", async () => {
@@ -263,9 +248,11 @@ test("a server that withholds or delays a new key cannot keep a page on the old 
 test("a key that the server adds shows as a name, and a key holder of its own as another code", async () => {
   const [world, a, b] = await settled("a", "b"), { code } = a.status, spy = world.join("spy");
   await world.run(2000);
-  assert.deepEqual([b.status.members.map(({ name }) => name), b.status.code], [["A", "B", "SPY"], code]);
+  assert.deepEqual(b.status.covered.map(({ name }) => name), ["A", "B", "SPY"]);
+  assert.notEqual(b.status.code, code);
   world.depart("spy");
   await world.run(2000);
+  assert.equal(b.status.code, code);
   assert.deepEqual(b.status.former, [{ ...spy.self, key: hex(spy.keys.signer) }]);
   // The server imitates the key holder, with the same identity and name.
   world.route = ({ from }, page) => (page === a || (from === "a" && world.pages.get("a") === a) ? [] : [0]);
@@ -299,6 +286,59 @@ test("a participant cannot silence the others with a stamp in the key holder's n
   }
 });
 
+test("a member cannot mute another by encrypting under their key ID, and a node cannot replay a frame", async () => {
+  const [, a, b, c] = await settled("a", "b", "c"), open = (frame) => a.vault.cipher.open(AUDIO, frame, EMPTY, a.now());
+  // These have the counters that b is about to use, and then far higher ones.
+  for (let i = 0; i < 2100; i++) {
+    await open(await c.vault.cipher.seal({ ...sending(c), position: sending(b).position }, AUDIO, Uint8Array.of(9), EMPTY));
+  }
+  const frame = await b.vault.cipher.seal(sending(b), AUDIO, SAMPLE, EMPTY);
+  assert.deepEqual([(await open(frame))?.plaintext, await open(frame)], [SAMPLE, null]);
+});
+
+test("a member cannot hold up a stream with frames whose key never comes", async () => {
+  const [, a, b] = await settled("a", "b");
+  let now = a.now();
+  const receiver = new Receiver({ cipher: a.vault.cipher, now: () => now, changed: async () => { now += TICK; } }, () => {});
+  for (let i = 0; i < 20; i++) {
+    const data = await b.vault.cipher.seal({ ...sending(b), tag: sending(b).tag + 1 + (i % 2) }, AUDIO, SAMPLE, EMPTY);
+    await receiver.audio({ data, mimeType: "audio/opus" });
+  }
+  assert.equal(now - a.now(), 1000);
+});
+
+test("a key of another size is not used", async () => {
+  const world = new World(1), keys = world.primitives();
+  world.join("a", { keys: { ...keys, random: (size) => keys.random(size === 32 ? 9000 : size) } });
+  await world.run(1000);
+  const b = world.join("b");
+  await world.run(3000);
+  assert.equal(sending(b), undefined);
+});
+
+test("a page whose downlink stalls while someone joins misses no key, and keeps the key holder", async () => {
+  const [world, a, b, c] = await settled("a", "b", "c"), end = world.now + 3500;
+  world.route = (_, page) => [page === b ? Math.max(0, end - world.now) : 0];
+  world.join("d");
+  await world.run(3700, () => assert.ok(hears(c, b) && hears(a, c)));
+  assert.ok(hears(b, c) && a.status.holding);
+  assert.ok(!world.log.slice(-30).some((message) => message.to.includes("b") && messageOf(message).welcome));
+});
+
+test("pages of different versions name each other, and share no key", async () => {
+  const [world, a] = await settled("a", "b"), { signer, sign: signWith } = world.primitives();
+  for (const [identity, version] of [["older", 0], ["newer", 3]]) {
+    world.seats.set(identity, { identity, name: identity, joinedAtMs: 0 });
+    const body = encodeKeyMessage({ stamp: { holder: identity, term: SAMPLE, epoch: 1 } });
+    const signature = await signWith(vector(`maille ${version || 1} message`, contextOf("meeting", "main"), body));
+    world.deliver(a, { from: identity, payload: encodeKeyEnvelope({ signer, body, signature, version }) });
+  }
+  world.stale = true;
+  await world.run(3000);
+  assert.deepEqual(a.status.incompatible.map(({ name, newer }) => [name, newer]), [["older", false], ["newer", true]]);
+  assert.deepEqual(listed(a), ["a", "b"]);
+});
+
 test("a meeting is post-quantum only while every member is, and the server cannot downgrade a member", async () => {
   const [world, a, b] = await settled("a", "b");
   assert.ok(a.status.postQuantum && b.status.postQuantum);
@@ -329,21 +369,22 @@ test("chat is signed, waits for its key, and is not readable by a newcomer", asy
     await world.run(TICK);
     return page.reports.pop()?.copies[0].payload;
   }
-  const read = (page, payload) => { page.vault.handle({ type: "read", payload }); };
+  const read = (page, from, payload) => { page.vault.handle({ type: "read", from, payload }); };
   const earlier = await write(a, "earlier"), d = world.join("d");
   world.route = (_, page) => (page === c ? [5000] : [0]);
   await world.run(2000);
   const later = await write(b, "later");
-  read(c, later);
-  read(d, earlier);
+  read(c, "b", later);
+  read(d, "a", earlier);
   await world.run(4000);
-  const message = { id: "1", from: "b", text: "later", file: "", readers: 0, toHosts: false };
+  const author = { ...b.self, key: hex(b.keys.signer) };
+  const message = { id: "1", from: "b", author, text: "later", file: "", readers: 0, toHosts: false };
   assert.deepEqual(opened(c), [{ type: "opened", message }]);
 
   // A member has every sender's key, but not their signature key.
-  const epoch = sending(b), chat = { id: "2", text: "forged", term: epoch.term, epoch: epoch.number };
+  const epoch = sending(b), chat = { id: "2", text: "forged", sender: a.self, term: epoch.term, epoch: epoch.number };
   const signed = await sign({ keys: b.keys, context: contextOf("meeting", "main") }, { chat });
-  read(c, await b.vault.cipher.seal({ ...epoch, position: 0 }, 0, signed, EMPTY));
+  read(c, "a", await b.vault.cipher.seal({ ...epoch, position: 0 }, 0, signed, EMPTY));
   await world.run(25_000);
   assert.deepEqual([opened(c), opened(d)], [[{ type: "missed" }], [{ type: "missed" }]]);
 

@@ -1,11 +1,10 @@
 // Private messages in an end-to-end encrypted meeting, on the symbolic cryptography of keyworld.mjs.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isCard } from "../../../node/web/page/client/encryption/cards.js";
 import { CLASSICAL, HYBRID } from "../../../node/web/page/client/encryption/kem.js";
 import { contextOf, sign } from "../../../node/web/page/client/encryption/wire.js";
 import { encodeKeyMessage } from "../../../node/web/page/client/messages.js";
-import { TICK, World, hex } from "./keyworld.mjs";
+import { TICK, World, hex, messageOf } from "./keyworld.mjs";
 
 async function meeting(seed = 1) {
   const world = new World(seed), pages = {};
@@ -17,8 +16,11 @@ async function meeting(seed = 1) {
   return { world, ...pages };
 }
 
-const write = (page, id, text, ...readers) =>
-  page.vault.handle({ type: "write", message: { id, text, to: readers.map(({ self }) => self) } });
+function write(page, id, text, ...readers) {
+  const to = readers.map(({ self, keys }) => ({ ...self, key: hex(keys.signer) }));
+  page.vault.handle({ type: "write", message: { id, text, to } });
+}
+const isCard = (payload) => Boolean(messageOf({ payload }).card);
 const taken = (page) => page.reports.splice(0);
 
 /** Returns the identities for whose keys a text was encrypted. */
@@ -38,7 +40,7 @@ test("only its readers can open a private message, although every member gets it
     const [{ copies }] = taken(ada), names = readers.map(({ identity }) => identity);
     assert.deepEqual([copies.map(({ reader }) => reader), holdersOf(world, "secret")], [names, names], `seed ${seed}`);
     for (const page of [holder, bob, eve]) {
-      for (const { payload } of copies) page.vault.handle({ type: "read", payload });
+      for (const { payload } of copies) page.vault.handle({ type: "read", from: "ada", payload });
       await world.run(TICK);
       const opened = taken(page).flatMap(({ message }) => (message ? [[message.text, message.readers]] : []));
       assert.deepEqual(opened, readers.includes(page) ? [["secret", 1]] : [], `seed ${seed}, ${page.identity}`);
@@ -51,7 +53,7 @@ test("a card that another member or a node has signed does not stand in for the 
   world.route = ({ from, payload }) => (from === "bob" && isCard(payload) ? [] : [0]);
   for (const keys of [holder.keys, world.primitives()]) {
     const offers = [HYBRID, CLASSICAL].map((kem) => ({ kem, publicKey: keys.publicKeys.get(kem) }));
-    const payload = await sign({ keys, context: contextOf("meeting", "main") }, { card: { offers } });
+    const payload = await sign({ keys, context: contextOf("meeting", "main") }, { card: { offers, sender: bob.self } });
     world.deliver(ada, { from: "bob", payload }, 500);
   }
   write(ada, "1", "secret", bob);
@@ -63,8 +65,18 @@ test("a card that another member or a node has signed does not stand in for the 
 });
 
 test("nothing is sent to a member whom the node shows under another's name", async () => {
-  const { world, ada } = await meeting();
-  write(ada, "1", "secret", { self: { identity: "eve", name: "BOB" } });
+  const { world, ada, eve } = await meeting();
+  write(ada, "1", "secret", { ...eve, self: { identity: "eve", name: "BOB" } });
+  await world.run(21_000);
+  assert.deepEqual([taken(ada), holdersOf(world, "secret")], [[{ type: "sealed", id: "1", copies: null }], []]);
+});
+
+test("a message that waits does not go to a key that has replaced its reader's", async () => {
+  const { world, ada, bob } = await meeting();
+  world.route = ({ sender, payload }) => (sender === bob && isCard(payload) ? [] : [0]);
+  write(ada, "1", "secret", bob);
+  await world.run(1000);
+  world.join("bob");
   await world.run(21_000);
   assert.deepEqual([taken(ada), holdersOf(world, "secret")], [[{ type: "sealed", id: "1", copies: null }], []]);
 });

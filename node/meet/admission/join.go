@@ -136,10 +136,9 @@ func (s *Service) enter(c *webapi.Call) (any, error) {
 		claims.Attributes[livekit.AttendanceAttribute] = "true"
 	}
 	if directory.Encrypted(m.Id) {
-		if err := s.requirePlace(c, claims.Identity); err != nil {
+		if err := s.seatEncrypting(c, claims); err != nil {
 			return nil, err
 		}
-		claims.Attributes[livekit.EncryptedAttribute] = "true"
 	}
 	credentials.Grant(claims, c.Controls, c.Standing)
 	limitRegions(claims, c.Controls)

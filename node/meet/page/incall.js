@@ -26,7 +26,7 @@ export function serveCall(context, call, renamed) {
   if (call.state.room.self.attributes[Attribute.ATTENDANCE]) {
     call.update(notify, t("attendanceNotice"), { important: true });
   }
-  const moderation = new Moderation(context, call), groups = new Groups(client, call);
+  const groups = new Groups(client, call), moderation = new Moderation(context, call, () => groups.open);
   const polls = new Polls(client, call, groups), stream = followStream(client, call);
   const naming = new Naming(client, call, renamed);
   return {
@@ -34,7 +34,7 @@ export function serveCall(context, call, renamed) {
     actions: (participant) => [...namingActions(naming, participant), ...participantActions(moderation, participant)],
     leave: () => requestLeave(moderation, groups.open, () => call.leave()),
     serverMessage(topic, payload) {
-      if (topic === Topic.GROUPS) groups.announced(payload);
+      if (topic === Topic.GROUPS && !payload.reload) groups.announced(payload);
       if (topic === Topic.POLLS) polls.announced();
       if (topic === Topic.NOTICES) stream.wake();
     },

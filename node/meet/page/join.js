@@ -30,6 +30,8 @@ let lobby;
 let shown;
 /** @type {Entrance} of the meeting that the user last asked to join */
 let joined;
+/** @type {ReturnType<typeof startEncryption> | undefined} for the meeting that the lobby shows, so that Join is quick */
+let prepared;
 
 /** @param {MeetingContext} context */
 export function showJoin(context) {
@@ -42,6 +44,29 @@ export function showJoin(context) {
   document.title = `${t("join")} – ${titleOf(meeting)} – ${t("product")}`;
   shown.followNotices(() => Boolean(lobby.call?.state.entered));
   signal.addEventListener("abort", () => lobby.hide());
+  if (context.client.encrypted) prepareEncryption(context);
+}
+
+/** @param {MeetingContext} context */
+function prepareEncryption({ client, signal }) {
+  const starting = prepared = startEncryption(client.id);
+  starting.catch(() => {}); // Join tries again
+  signal.addEventListener("abort", () => {
+    if (prepared !== starting) return;
+    prepared = undefined;
+    starting.then((encryption) => encryption.close(), () => {});
+  });
+}
+
+/**
+ * Each call gets keys of its own.
+ * @param {string} meeting the ID in the link
+ */
+async function takeEncryption(meeting) {
+  const starting = prepared;
+  prepared = undefined;
+  const ready = await starting?.catch(() => undefined);
+  return ready?.running ? ready : startEncryption(meeting);
 }
 
 /**
@@ -99,7 +124,7 @@ async function admit(entrance, name) {
   const { client } = entrance.context;
   if (!client.encrypted) return requestAdmission(entrance, name);
   // Before the wait, during which the node that serves the worker can fail.
-  const encryption = await startEncryption(client.id).catch((err) => {
+  const encryption = await takeEncryption(client.id).catch((err) => {
     throw new ApiError("encryption_unavailable", String(err));
   });
   try {

@@ -86,6 +86,7 @@ type Client struct {
 	rejected   bool // the last reliable packet was rejected, which explains a gap
 
 	keyMessages leaky.Bucket
+	earlyKeys   earlyKeys
 
 	blobs      blobs
 	published  map[uint16]*dataTrack                 // by the client's handle
@@ -366,6 +367,7 @@ func (c *Client) receive(packet []byte) {
 func (c *Client) send(e *delivery.Entry, batched bool) {
 	switch {
 	case !c.mayReceive(c.p.Info(), e.Data, e.At(), c.hub.node):
+	case c.signalKeyMessage(e.Data):
 	case !e.Reliable:
 		c.write(e, false)
 	default:

@@ -139,6 +139,7 @@ export class Call extends CallStore {
       case "device": return controller.dispatch(effect.event);
       case "deliver": return session.deliver(effect.id, effect.packets);
       case "deliverSealed": return session.deliverSealed(effect.message);
+      case "decide": return session.encryption?.decide(effect.decision);
       case "attributes": return session.send({ updateMetadata: { attributes: effect.attributes } });
       case "listAll": return session.listAll();
       case "takeAudio": return this.audio.take();

@@ -1,6 +1,6 @@
 // @ts-check
 // The way into one meeting: what a visitor is told beforehand, the request to join, and the wait for admission.
-import { Reason } from "../../../web/page/client/messages.js";
+import { KeyVersion, Reason } from "../../../web/page/client/messages.js";
 import { sleep } from "../../../web/page/client/sleep.js";
 import { language, t } from "../../../web/page/i18n.js";
 import { privacyNotices } from "../../../web/page/state/privacy.js";
@@ -54,7 +54,8 @@ export class Entrance extends Store {
 
   /** @param {Visitor} visitor */
   #request(visitor) {
-    return { ...visitor, link: this.#link, language, ...this.context.client.encrypted && { encrypted: true } };
+    const encryption = this.context.client.encrypted && { encrypted: true, key_version: KeyVersion.CURRENT };
+    return { ...visitor, link: this.#link, language, ...encryption };
   }
 
   /**

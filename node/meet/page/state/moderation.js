@@ -2,6 +2,7 @@
 // What hosts and co-hosts know about the running meeting, and their requests.
 import { t } from "../../../web/page/i18n.js";
 import { Feedback } from "../../../web/page/state/feedback.js";
+import { confirmDecision, decideOnKeys } from "../../../web/page/state/keydecisions.js";
 import { cue, notify, ring } from "../../../web/page/state/notices.js";
 import { Store } from "../../../web/page/state/store.js";
 import { Feed } from "./feed.js";
@@ -66,20 +67,25 @@ function statusReceived(state, status) {
 export class Moderation extends Store {
   /** Of the participant list. The controls have their own. */
   feedback = new Feedback();
-  controls = new HostControls((route, body) => this.#feed.command(route, body),
-    () => reportedValues(this.state.status, this.call.state.subtitles.status));
+  controls = new HostControls((route, body) => this.#command(route, body),
+    () => reportedValues({ ...this.state.status, locked: this.locked }, this.call.state.subtitles.status));
+  /** The server has reported a lock that the keys may lack, as after this page has been reloaded. */
+  #lockReported = false;
   /** @type {Feed<Status>} */
   #feed;
+  #inGroups;
 
   /**
    * @param {import("./context.js").MeetingContext} context
    * @param {import("../../../web/page/state/callstore.js").CallStore} call
+   * @param {() => boolean} [inGroups] whether groups are open
    */
-  constructor(context, call) {
+  constructor(context, call, inGroups = () => false) {
     const status = { meeting: context.meeting, locked: false, screen_share: true, waiting: [] };
     super({ status, known: false, interruption: "", knownFailure: "" });
     this.context = context;
     this.call = call;
+    this.#inGroups = inGroups;
     this.#feed = new Feed(context.client, call, {
       route: () => (this.moderates ? "/state" : ""),
       watching: () => this.moderates,
@@ -92,12 +98,44 @@ export class Moderation extends Store {
   /** @returns {boolean} */
   get moderates() { return this.call.state.room.self.role !== ""; }
 
+  /** @returns {boolean} in an encrypted meeting by the pages, and otherwise by the server */
+  get locked() {
+    const { keys } = this.call.state.room;
+    return keys ? keys.locked || this.#lockReported : this.state.status.locked;
+  }
+
+  /**
+   * @param {string} route
+   * @param {{on?: boolean}} [body]
+   */
+  async #command(route, body) {
+    const locks = route === "/lock";
+    if (locks) this.#lockKeys(Boolean(body?.on));
+    await this.#feed.command(route, body);
+    if (locks && body?.on && this.call.state.room.keys) this.call.update(confirmDecision, t("keysLocked"));
+  }
+
+  /** @param {boolean} on */
+  #lockKeys(on) {
+    this.#lockReported = false;
+    this.call.update(decideOnKeys, { kind: "lock", on, withAbsent: this.#inGroups() });
+  }
+
+  /** The switch must not show a lock that is only the node's word. */
+  #adoptLock() {
+    const { keys } = this.call.state.room;
+    if (!this.#lockReported || !keys?.sending) return;
+    this.#lockReported = false;
+    if (!keys.locked && this.moderates) this.#lockKeys(true);
+  }
+
   /**
    * @param {Readonly<CallState>} state
    * @param {Readonly<CallState>} before
    */
-  #followCall({ room: { self }, subtitles }, before) {
-    if (subtitles.status !== before.subtitles.status) this.controls.follow();
+  #followCall({ room: { self, keys }, subtitles }, before) {
+    if (subtitles.status !== before.subtitles.status || keys?.locked !== before.room.keys?.locked) this.controls.follow();
+    this.#adoptLock();
     if (self.role === before.room.self.role) return;
     this.call.update(notify, t(self.role ? "youAreCohost" : "youAreNotCohost"));
     if (!self.role) this.set({ status: { ...this.state.status, waiting: [] } });
@@ -108,6 +146,8 @@ export class Moderation extends Store {
     const { call, state: before, streamWarning: warned } = this, title = titleOf(status.meeting);
     if (!this.moderates) return; // the user has lost their role since the request
     this.update(statusReceived, status);
+    this.#lockReported = status.locked && (this.#lockReported || !before.status.locked);
+    this.#adoptLock();
     this.controls.follow();
     if (hasNewKnock(status.waiting, before.status.waiting)) call.update(cue, "knock");
     if (this.state.interruption && this.state.interruption !== before.interruption) call.update(ring);
@@ -121,10 +161,23 @@ export class Moderation extends Store {
    * @param {"admit" | "refuse"} decision
    * @param {Visitor[]} visitors those on screen, so that "all" leaves out one who has arrived since
    */
-  decide(decision, visitors) { return this.#feed.command(`/${decision}`, { ids: visitors.map(({ id }) => id) }); }
+  decide(decision, visitors) {
+    if (decision === "admit") this.#expect(visitors);
+    return this.#feed.command(`/${decision}`, { ids: visitors.map(({ id }) => id) });
+  }
+
+  /**
+   * Spares the user a second question, about the key of someone who comes during a lock.
+   * @param {Pick<Visitor, "id" | "name">[]} visitors an ID is the start of an identity
+   */
+  #expect(visitors) {
+    const expected = visitors.map(({ id, name }) => ({ prefix: `${id}-`, name }));
+    this.call.update(decideOnKeys, { kind: "expect", visitors: expected });
+  }
 
   /** @param {Pick<Visitor, "id" | "name">} removed */
   async readmit({ id, name }) {
+    this.#expect([{ id, name }]);
     await this.#feed.command("/readmit", { ids: [id] });
     this.call.update(notify, t("readmitDone", { name }));
   }
@@ -147,7 +200,10 @@ export class Moderation extends Store {
   async apply({ name: action, route, on }, { identity, name }) {
     const holds = action === "hold", listed = holds || action === "remove";
     const confirmation = holds && this.state.status.chat_history ? "holdDoneShared" : `${action}Done`;
-    await this.#send(route, listed ? { identity, name } : { identity, on }, t(confirmation, { name }));
+    if (!listed) return this.#send(route, { identity, on }, t(confirmation, { name }));
+    this.call.update(decideOnKeys, { kind: "remove", identity, withAbsent: this.#inGroups() });
+    await this.context.client.post(route, { identity, name });
+    this.call.update(confirmDecision, t(confirmation, { name }));
     if (holds) await this.#feed.refresh();
   }
 
@@ -197,7 +253,10 @@ export class Moderation extends Store {
 
   endMeeting() { return this.context.client.post("/end"); }
 
-  unlock() { return this.context.client.post("/lock", { on: false }); }
+  unlock() {
+    this.#lockKeys(false);
+    return this.context.client.post("/lock", { on: false });
+  }
 
   /** Stops the recording, the stream and the transcript. Subtitles continue. */
   async stopStoring() {

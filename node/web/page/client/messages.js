@@ -10,8 +10,8 @@ export const Attribute = {
   ROOM_MICROPHONE: "maille.room_microphone", COMPANION: "maille.companion", NODE: "maille.node", SEAT: "maille.seat",
   SIGN_IN: "maille.signin", ROLE: "maille.role", GUEST: "maille.guest", NAME: "maille.name",
   ATTENDANCE: "maille.attendance", AFFILIATION: "maille.affiliation", ENCRYPTED: "maille.encrypted",
-  PRIVATE_CHAT_OFF: "maille.private_chat_off", SIDELINED: "maille.sidelined", CHAT_FILE: "maille.file",
-  CHAT_TO_HOSTS: "maille.to_hosts",
+  KEY_VERSION: "maille.key_version", PRIVATE_CHAT_OFF: "maille.private_chat_off", SIDELINED: "maille.sidelined",
+  CHAT_FILE: "maille.file", CHAT_TO_HOSTS: "maille.to_hosts",
 };
 
 export const Topic = {
@@ -28,6 +28,11 @@ export const Action = {
 /** livekit.Encryption.Type */
 export const Encryption = {
   NONE: 0, GCM: 1, CUSTOM: 2,
+};
+
+/** livekit.KeyEnvelope.Version */
+export const KeyVersion = {
+  FIRST: 0, CURRENT: 2,
 };
 
 /** livekit.ParticipantInfo.Kind */
@@ -361,6 +366,14 @@ const UndecodableVideoTable = new Message([
 ]);
 
 /**
+ * @typedef {object} KeyPacket
+ * @property {Uint8Array} packet
+ */
+const KeyPacketTable = new Message([
+  [1, "packet", BYTES],
+]);
+
+/**
  * @typedef {object} SignalRequest
  * @property {SessionDescription} [offer]
  * @property {SessionDescription} [answer]
@@ -377,6 +390,7 @@ const UndecodableVideoTable = new Message([
  * @property {SharedAudioRequest} [sharedAudio]
  * @property {FullRosterRequest} [fullRoster]
  * @property {UndecodableVideo} [undecodableVideo]
+ * @property {KeyPacket} [keyPacket]
  */
 const SignalRequestTable = new Message([
   [1, "offer", SessionDescriptionTable, ONEOF], [2, "answer", SessionDescriptionTable, ONEOF],
@@ -386,7 +400,7 @@ const SignalRequestTable = new Message([
   [12, "syncState", SyncStateTable, ONEOF], [14, "ping", INT64, ONEOF],
   [15, "updateMetadata", UpdateParticipantMetadataTable, ONEOF], [16, "pingReq", PingTable, ONEOF],
   [1000, "sharedAudio", SharedAudioRequestTable, ONEOF], [1001, "fullRoster", FullRosterRequestTable, ONEOF],
-  [1002, "undecodableVideo", UndecodableVideoTable, ONEOF],
+  [1002, "undecodableVideo", UndecodableVideoTable, ONEOF], [1003, "keyPacket", KeyPacketTable, ONEOF],
 ]);
 
 /**
@@ -719,6 +733,7 @@ const DataReceiptTable = new Message([
  * @property {RequestResponse} [requestResponse]
  * @property {MediaSectionsRequirement} [mediaSectionsRequirement]
  * @property {DataReceipt} [dataReceipt]
+ * @property {KeyPacket} [keyPacket]
  */
 const SignalResponseTable = new Message([
   [1, "join", JoinResponseTable, ONEOF], [2, "answer", SessionDescriptionTable, ONEOF],
@@ -733,7 +748,7 @@ const SignalResponseTable = new Message([
   [19, "reconnect", ReconnectResponseTable, ONEOF], [20, "pongResp", PongTable, ONEOF],
   [22, "requestResponse", RequestResponseTable, ONEOF],
   [25, "mediaSectionsRequirement", MediaSectionsRequirementTable, ONEOF],
-  [1000, "dataReceipt", DataReceiptTable, ONEOF],
+  [1000, "dataReceipt", DataReceiptTable, ONEOF], [1001, "keyPacket", KeyPacketTable, ONEOF],
 ]);
 
 /**
@@ -887,9 +902,10 @@ const DataPacketTable = new Message([
  * @property {Uint8Array} signer
  * @property {Uint8Array} body
  * @property {Uint8Array} signature
+ * @property {number} version
  */
 const KeyEnvelopeTable = new Message([
-  [1, "signer", BYTES], [2, "body", BYTES], [3, "signature", BYTES],
+  [1, "signer", BYTES], [2, "body", BYTES], [3, "signature", BYTES], [4, "version", INT32],
 ]);
 
 /**
@@ -901,10 +917,16 @@ const KeyEnvelopeTable = new Message([
  * @property {number} floor
  * @property {number} clock
  * @property {number} kem
+ * @property {number} frozen
+ * @property {boolean} locked
+ * @property {number} contest
+ * @property {boolean} busy
+ * @property {boolean} refused
  */
 const KeyStampTable = new Message([
   [1, "holder", STRING], [2, "term", BYTES], [3, "epoch", UINT32], [4, "tag", UINT32], [5, "floor", UINT32],
-  [6, "clock", UINT64], [7, "kem", UINT32],
+  [6, "clock", UINT64], [7, "kem", UINT32], [8, "frozen", UINT32], [9, "locked", BOOL], [10, "contest", UINT32],
+  [11, "busy", BOOL], [12, "refused", BOOL],
 ]);
 
 /**
@@ -916,10 +938,13 @@ const KeyStampTable = new Message([
  * @property {number} clock
  * @property {number} blockedEpoch
  * @property {Uint8Array} holder
+ * @property {string} name
+ * @property {number} seen
+ * @property {boolean} hasList
  */
 const KeyHelloTable = new Message([
   [1, "term", BYTES], [2, "identity", STRING], [3, "kem", UINT32], [4, "publicKey", BYTES], [5, "clock", UINT64],
-  [6, "blockedEpoch", UINT32], [7, "holder", BYTES],
+  [6, "blockedEpoch", UINT32], [7, "holder", BYTES], [8, "name", STRING], [9, "seen", UINT64], [10, "hasList", BOOL],
 ]);
 
 /**
@@ -956,11 +981,11 @@ const KeyAdmissionTable = new Message([
 
 /**
  * @typedef {object} KeyWelcome
- * @property {KeyMember[]} members
  * @property {KeyAdmission[]} admissions
+ * @property {number} serial
  */
 const KeyWelcomeTable = new Message([
-  [1, "members", KeyMemberTable, REPEATED], [2, "admissions", KeyAdmissionTable, REPEATED],
+  [2, "admissions", KeyAdmissionTable, REPEATED], [3, "serial", UINT32],
 ]);
 
 /**
@@ -982,10 +1007,11 @@ const KeyBoxTable = new Message([
  * @property {string} file
  * @property {boolean} toHosts
  * @property {KeyBox} [box]
+ * @property {KeyMember} [sender]
  */
 const SealedChatTable = new Message([
   [1, "id", STRING], [2, "text", STRING], [3, "term", BYTES], [4, "epoch", UINT32], [5, "file", STRING],
-  [6, "toHosts", BOOL], [7, "box", KeyBoxTable],
+  [6, "toHosts", BOOL], [7, "box", KeyBoxTable], [8, "sender", KeyMemberTable],
 ]);
 
 /**
@@ -1001,9 +1027,66 @@ const KeyOfferTable = new Message([
  * @typedef {object} KeyCard
  * @property {KeyOffer[]} offers
  * @property {boolean} request
+ * @property {KeyMember} [sender]
  */
 const KeyCardTable = new Message([
-  [1, "offers", KeyOfferTable, REPEATED], [2, "request", BOOL],
+  [1, "offers", KeyOfferTable, REPEATED], [2, "request", BOOL], [3, "sender", KeyMemberTable],
+]);
+
+/**
+ * @typedef {object} KeyList
+ * @property {KeyMember[]} members
+ */
+const KeyListTable = new Message([
+  [1, "members", KeyMemberTable, REPEATED],
+]);
+
+/**
+ * @typedef {object} KeyReceipt
+ * @property {Uint8Array} term
+ * @property {number} serial
+ */
+const KeyReceiptTable = new Message([
+  [1, "term", BYTES], [2, "serial", UINT32],
+]);
+
+/**
+ * @typedef {object} KeyFarewell
+ * @property {Uint8Array} term
+ */
+const KeyFarewellTable = new Message([
+  [1, "term", BYTES],
+]);
+
+/**
+ * @typedef {object} KeyLock
+ * @property {number} counter
+ * @property {Uint8Array} id
+ * @property {Uint8Array[]} insiders
+ */
+const KeyLockTable = new Message([
+  [1, "counter", UINT32], [2, "id", BYTES], [3, "insiders", BYTES, REPEATED],
+]);
+
+/**
+ * @typedef {object} KeyOrder
+ * @property {number} serial
+ * @property {Uint8Array[]} removed
+ * @property {KeyLock} [lock]
+ */
+const KeyOrderTable = new Message([
+  [1, "serial", UINT32], [2, "removed", BYTES, REPEATED], [3, "lock", KeyLockTable],
+]);
+
+/**
+ * @typedef {object} KeyOrderReceipt
+ * @property {Uint8Array} host
+ * @property {number} serial
+ * @property {boolean} obeyed
+ * @property {KeyLock} [lock]
+ */
+const KeyOrderReceiptTable = new Message([
+  [1, "host", BYTES], [2, "serial", UINT32], [3, "obeyed", BOOL], [4, "lock", KeyLockTable],
 ]);
 
 /**
@@ -1014,10 +1097,17 @@ const KeyCardTable = new Message([
  * @property {KeyWelcome} [welcome]
  * @property {SealedChat} [chat]
  * @property {KeyCard} [card]
+ * @property {KeyList} [list]
+ * @property {KeyReceipt} [receipt]
+ * @property {KeyFarewell} [farewell]
+ * @property {KeyOrder} [order]
+ * @property {KeyOrderReceipt} [orderReceipt]
  */
 const KeyMessageTable = new Message([
   [1, "stamp", KeyStampTable], [2, "hello", KeyHelloTable, ONEOF], [3, "epoch", KeyEpochTable, ONEOF],
   [4, "welcome", KeyWelcomeTable, ONEOF], [5, "chat", SealedChatTable, ONEOF], [6, "card", KeyCardTable, ONEOF],
+  [7, "list", KeyListTable, ONEOF], [8, "receipt", KeyReceiptTable, ONEOF], [9, "farewell", KeyFarewellTable, ONEOF],
+  [10, "order", KeyOrderTable, ONEOF], [11, "orderReceipt", KeyOrderReceiptTable, ONEOF],
 ]);
 
 /** @typedef {import("./protobuf.js").Init<SignalRequest>} SignalRequestInit */

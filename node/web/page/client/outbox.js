@@ -6,7 +6,8 @@
  * @property {string} id
  * @property {string} text
  * @property {string} [file] describes an attachment; see attachment.js
- * @property {{identity: string, name: string}[]} [to] the readers of a private message
+ * @property {{identity: string, name: string, key?: string}[]} [to] the readers of a private message, with their
+ *   keys in an end-to-end encrypted meeting
  * @property {boolean} [toHosts] they are all the hosts and co-hosts
  *
  * @typedef {object} Entry

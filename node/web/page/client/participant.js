@@ -1,5 +1,6 @@
 // @ts-check
 // A participant, as the page sees them: the node's ParticipantInfo, with its attributes read.
+import { listedName } from "./encryption/members.js";
 import { Attribute, Kind, Source } from "./messages.js";
 
 /** @import { ParticipantInfo, ParticipantPermission, TrackInfo } from "./messages.js" */
@@ -15,6 +16,7 @@ import { Attribute, Kind, Source } from "./messages.js";
  * @property {string} shortName the name without a guest's suffix, for places that show the role separately
  * @property {"host" | "cohost" | ""} role
  * @property {boolean} guest
+ * @property {boolean} suffixed shortName has a guest's suffix after all, so it needs no mark
  * @property {boolean} phone
  * @property {boolean} external
  * @property {boolean} interpreter of sign language
@@ -40,18 +42,20 @@ const DATE_LENGTH_LIMIT = 40;
 /**
  * @param {ParticipantInfo} info
  * @param {Participant} [known] their previous entry, which has what other messages have reported
+ * @param {boolean} [encrypted] the meeting is, so every screen shows the name that the signed list has too
  * @returns {Participant}
  */
-export function participantOf(info, known) {
+export function participantOf(info, known, encrypted = false) {
   const { identity, sid, version, joinedAtMs, attributes, permission, tracks, region, node } = info;
-  const name = info.name || identity, raised = attributes[Attribute.HAND] ?? "";
+  const given = info.name || identity, name = encrypted ? listedName(given) : given;
+  const raised = attributes[Attribute.HAND] ?? "";
   // A participant who can edit their own attributes could claim any role, and so has none.
   const trusted = permission && !permission.canUpdateMetadata ? attributes : {};
   const role = trusted[Attribute.ROLE], guest = trusted[Attribute.GUEST] === "true";
   return {
     identity, sid, version, joinedAtMs, attributes, permission, tracks, region, node, name, guest,
-    shortName: (guest && trusted[Attribute.NAME]) || name,
-    role: role === "host" || role === "cohost" ? role : "",
+    shortName: (guest && !encrypted && trusted[Attribute.NAME]) || name,
+    suffixed: guest && encrypted, role: role === "host" || role === "cohost" ? role : "",
     phone: info.kind === Kind.SIP,
     external: trusted[Attribute.AFFILIATION] === "external",
     interpreter: trusted[Attribute.INTERPRETER] === "true",

@@ -1,5 +1,7 @@
 // The two peer connections of the protocol: one to publish (we offer) and one to subscribe (the
 // node offers). Offers are numbered, and answers to older ones are ignored.
+import { platform } from "../browser/platform.js";
+import { DefaultStreams } from "./defaultstreams.js";
 import { Target } from "./messages.js";
 import { localAnswer, localOffer, offeredTracks, remoteAnswer } from "./sdp.js";
 
@@ -91,6 +93,8 @@ export class Subscriber extends Peer {
   constructor(iceServers, send, onState, onTracks, onData, options) {
     super(iceServers, Target.SUBSCRIBER, send, onState, options);
     this.onTracks = onTracks;
+    const guarded = options?.encodedInsertableStreams && !platform.firefox;
+    this.defaultStreams = guarded ? new DefaultStreams(this) : undefined;
     this.channels = new Map(); // by label
     this.pc.ondatachannel = ({ channel }) => {
       this.channels.set(channel.label, channel);
@@ -99,13 +103,19 @@ export class Subscriber extends Peer {
     };
   }
 
+  async answer(offer) {
+    const answer = { type: "answer", sdp: localAnswer((await this.pc.createAnswer()).sdp, offer) };
+    await this.pc.setLocalDescription(answer);
+    return answer;
+  }
+
   offered({ sdp, id }) {
     return this.step(async () => {
+      await this.defaultStreams?.prepare(sdp);
       await this.remote("offer", sdp);
       const sids = offeredTracks(sdp);
       this.onTracks(new Map(this.pc.getTransceivers().filter(({ mid }) => sids.has(mid)).map(({ mid, receiver }) => [sids.get(mid), receiver.track])));
-      const answer = { type: "answer", sdp: localAnswer((await this.pc.createAnswer()).sdp, sdp) };
-      await this.pc.setLocalDescription(answer);
+      const answer = await this.answer(sdp);
       this.last = { offer: { type: "offer", sdp, id }, answer: { type: "answer", sdp: answer.sdp, id } };
       this.send({ answer: this.last.answer });
     });

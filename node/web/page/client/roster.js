@@ -21,6 +21,10 @@ export class Roster {
   /** As the node counts them. */
   total = 0;
   #me = "";
+  #encrypted;
+
+  /** @param {boolean} [encrypted] as for participantOf */
+  constructor(encrypted = false) { this.#encrypted = encrypted; }
 
   get self() { return this.participants.get(this.#me) ?? NOBODY; }
 
@@ -34,7 +38,7 @@ export class Roster {
     const before = this.participants;
     this.#me = me.identity;
     this.participants = new Map([me, ...others].map((info) =>
-      [info.identity, participantOf(info, before.get(info.identity))]));
+      [info.identity, participantOf(info, before.get(info.identity), this.#encrypted)]));
   }
 
   /**
@@ -54,7 +58,7 @@ export class Roster {
         participants.delete(known.identity);
         if (info.disconnectReason !== Reason.MIGRATION) left.push(known); // or else they are in another room
       } else if (known?.sid !== info.sid || info.version >= known.version) {
-        const participant = participantOf(info, known);
+        const participant = participantOf(info, known, this.#encrypted);
         participants.set(info.identity, participant);
         if (!known) joined.push(participant);
       }

@@ -4,7 +4,7 @@
 import { DataLine } from "./data.js";
 import { DecoderWatch } from "./decoders.js";
 import { NODE_FAILURES } from "./failures.js";
-import { Action, Outcome, Reason } from "./messages.js";
+import { Action, Outcome, Reason, encodeData } from "./messages.js";
 import { Outbox } from "./outbox.js";
 import { inAudience, maySendData, mayWritePrivately } from "./participant.js";
 import { PeerPair } from "./peerpair.js";
@@ -67,7 +67,6 @@ const NO_FEATURES = { sharedAudio: false, fullRoster: false };
 const ignore = () => {};
 
 export class Session {
-  roster = new Roster();
   subscriptions = new Subscriptions();
   /** @type {Map<string, MediaStreamTrack>} by sid */
   media = new Map();
@@ -87,6 +86,8 @@ export class Session {
   #paused = new Set();
   #recording = false;
   #moving = false;
+  /** The node has answered a join, whose peer connections are not up yet. */
+  #joining = false;
   #audioOn = true;
   #gatheredAt = 0;
   /** The URL of a node that has confirmed the loss of ours. */
@@ -96,7 +97,6 @@ export class Session {
   #region;
   #outbox;
   #decoders;
-  #encryption;
 
   /**
    * @param {object} options
@@ -112,6 +112,7 @@ export class Session {
     this.regions = regions;
     this.token = token;
     this.#region = region;
+    this.roster = new Roster(encryption !== undefined);
     /** @type {Handlers} */
     this.on = {
       event: ignore, changed: ignore, arrivals: ignore, packet: ignore, receipt: ignore, decrypted: ignore,
@@ -126,14 +127,15 @@ export class Session {
     this.publications = new Publications((request) => this.send(request), (event) => this.on.event(event), encryption);
     this.stats = new Stats(() => this, () => this.media, () => this.on.measured());
     this.#decoders = new DecoderWatch(this);
-    this.#encryption = encryption;
+    this.encryption = encryption;
     if (encryption) encryption.on = this.#encryptionHandlers();
   }
 
   /** @returns {import("./encryption/encryption.js").Handlers} */
   #encryptionHandlers() {
     return {
-      send: (packet) => this.data.sendUnnumbered(packet),
+      send: (packet) =>
+        (this.data.open ? this.data.sendUnnumbered(packet) : this.send({ keyPacket: { packet: encodeData(packet) } })),
       sealed: (id, packets) =>
         (packets ? this.#enqueue(id, packets) : this.on.receipt({ id, delivered: false })),
       opened: (message) => this.on.decrypted(message),
@@ -145,11 +147,11 @@ export class Session {
 
   /** The key holder must know everyone, and every page can become it. */
   #informEncryption() {
-    const encryption = this.#encryption, name = this.#terms?.room?.name;
+    const encryption = this.encryption, name = this.#terms?.room?.name;
     if (!encryption || name === undefined) return;
     if (this.socket) this.listAll();
-    encryption.observe(name, this.roster, !this.recovering && this.data.open);
-    encryption.assignVideos(this.subscriber?.pc.getReceivers() ?? [], this.media, this.roster);
+    encryption.observe(name, this.roster, this.#joining || !this.recovering);
+    encryption.assignVideos((this.media.size > 0 && this.subscriber?.pc.getReceivers()) || [], this.media, this.roster);
   }
 
   get publisher() { return this.#peers?.publisher; }
@@ -167,7 +169,7 @@ export class Session {
       recovering: this.recovering, moving: this.#moving, media: this.media, paused: this.#paused,
       audible: this.subscriptions.audible(this.media), connection, reception: this.stats.pictures,
       quality: /** @type {Quality} */ (worst(self.quality, connection.quality)), signalRtt: this.socket?.rtt ?? 0,
-      keys: this.#encryption?.status, unreadableMessages: this.#encryption?.missed ?? 0,
+      keys: this.encryption?.status, unreadableMessages: this.encryption?.missed ?? 0,
     };
   }
 
@@ -211,7 +213,7 @@ export class Session {
    * @param {DataPacketInit[]} packets
    */
   deliver(id, packets) {
-    if (this.#encryption) throw new Error("an end-to-end encrypted meeting sends no message in the clear");
+    if (this.encryption) throw new Error("an end-to-end encrypted meeting sends no message in the clear");
     this.#enqueue(id, packets);
   }
 
@@ -219,7 +221,7 @@ export class Session {
    * Like deliver, for a chat message in an end-to-end encrypted meeting. It also waits for a key.
    * @param {import("./outbox.js").Outgoing} message
    */
-  deliverSealed(message) { this.#encryption?.write(message); }
+  deliverSealed(message) { this.encryption?.write(message); }
 
   /**
    * @param {string} id
@@ -267,6 +269,7 @@ export class Session {
     } catch (err) {
       this.#moving = false; // from here on, it is an outage
       if (NODE_FAILURES.includes(Object(err).kind)) this.bases = [...this.bases.slice(1), this.bases[0]];
+      this.#informEncryption();
       this.on.changed();
       throw err;
     }
@@ -332,6 +335,8 @@ export class Session {
       if (Object(err).kind === "media" && !this.begun) this.send(LEAVE); // the server then chooses another media node
       this.#disconnect();
       throw err;
+    } finally {
+      this.#joining = false;
     }
   }
 
@@ -358,6 +363,7 @@ export class Session {
     this.subscriptions.receiveAudio(this.#audioOn, []);
     this.data.reset();
     this.#outbox.rejoined();
+    this.#joining = true;
     this.#informEncryption();
     this.on.changed(); // lets the owner apply the permissions before anything is published, and decline the audio
     this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
@@ -365,17 +371,14 @@ export class Session {
     const peers = this.#peers = new PeerPair(join.iceServers, performance.now() - start, {
       send: (request) => this.send(request),
       data: (bytes, reliable) => this.data.receive(bytes, reliable),
-      writable: () => {
-        this.#informEncryption();
-        this.#flush();
-      },
+      writable: () => this.#flush(),
       lost: (rejoin) => this.#lost(rejoin),
       tracks: (tracks) => {
         this.media = tracks;
         this.#informEncryption();
         this.on.changed();
       },
-    }, this.#encryption);
+    }, this.encryption);
     this.data.attach(peers.publisher.reliable);
     this.publications.attach(peers.publisher, join.enabledPublishCodecs.map(({ mime }) => mime));
     socket.keepAlive(join.pingInterval, join.pingTimeout);
@@ -442,6 +445,7 @@ export class Session {
     else if (message.mute) publications.moderated(message.mute);
     else if (message.subscribedQualityUpdate) publications.demand(message.subscribedQualityUpdate);
     else if (message.refreshToken) this.token = message.refreshToken;
+    else if (message.keyPacket) this.data.receive(message.keyPacket.packet, false);
     else if (message.dataReceipt) this.#acknowledge(message.dataReceipt.sequence);
     else if (message.requestResponse) this.#responded(message.requestResponse);
     else if (message.leave) this.#dismissed(message.leave);
@@ -452,7 +456,7 @@ export class Session {
   #receiveChange({ update, roomUpdate, speakersChanged, connectionQuality, streamStateUpdate }) {
     if (update) {
       const { joined, left, departures } = this.roster.update(update.participants);
-      for (const { identity, removed } of departures) this.#encryption?.departed(identity, removed);
+      for (const { identity, removed } of departures) this.encryption?.departed(identity, removed);
       return this.#rosterChanged(joined, left);
     }
     if (roomUpdate) {
@@ -524,6 +528,6 @@ export class Session {
     this.#watchdog?.stop();
     this.#peers?.failAttempt(new Refused("left", String(Reason.CLIENT_INITIATED)));
     this.#disconnect();
-    this.#encryption?.close();
+    this.encryption?.close();
   }
 }

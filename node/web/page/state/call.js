@@ -73,6 +73,7 @@ import { reconcileSizes } from "./videosizes.js";
  * @typedef {{type: "device", event: import("./model/model.js").Event}
  *   | {type: "deliver", id: string, packets: object[]}
  *   | {type: "deliverSealed", message: import("../client/outbox.js").Outgoing}
+ *   | {type: "decide", decision: import("../client/encryption/orders.js").Decision}
  *   | {type: "attributes", attributes: Record<string, string>}
  *   | {type: "watch" | "listAll" | "takeAudio" | "chime" | "resumeSubtitles"}
  *   | {type: "markCompanion", value: string}

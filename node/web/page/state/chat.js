@@ -4,6 +4,7 @@ import { readAttachment } from "../client/attachment.js";
 import { write } from "../client/chat.js";
 import { t } from "../i18n.js";
 import { emit, isDue } from "./effects.js";
+import { isUnchecked } from "./encryption.js";
 import { marksOf } from "./names.js";
 import { announce, cue, notify, withdraw } from "./notices.js";
 
@@ -18,10 +19,11 @@ import { announce, cue, notify, withdraw } from "./notices.js";
  * @property {string} [file] describes an attachment
  * @property {number} [readers] how many a private message has, and otherwise 0
  * @property {boolean} [toHosts] the sender's claim
+ * @property {import("../client/encryption/members.js").Keyed} [author] who has signed it, in an encrypted meeting
  *
  * @typedef {object} Privacy who has a private message
  * @property {boolean} hosts it is for the hosts and co-hosts
- * @property {{identity: string, name: string}[]} to the readers of the user's own message
+ * @property {{identity: string, name: string, key?: string}[]} to the readers of the user's own message
  * @property {number} others the further readers of a received one
  *
  * @typedef {object} Message
@@ -123,7 +125,7 @@ export function receiveMessage(state, message) {
  * @param {CallState} state
  * @param {Incoming} incoming
  */
-function show(state, { id, from, text, edited = false, file, readers = 0, toHosts = false }) {
+function show(state, { id, from, text, edited = false, file, readers = 0, toHosts = false, author }) {
   const { chat, room, panel } = state, sender = room.participants.get(from), mine = from === room.self.identity;
   if (!id) chat.unnumbered += 1;
   const key = id ? keyOf({ id, from }) : String(chat.unnumbered), known = chat.messages.find((m) => m.key === key);
@@ -133,14 +135,16 @@ function show(state, { id, from, text, edited = false, file, readers = 0, toHost
   if (known) {
     amendMessage(state, key, { text, edited });
   } else {
-    const name = sender?.shortName ?? from, marks = sender ? marksOf(sender) : "";
+    const name = author?.name ?? sender?.shortName ?? from;
+    const marks = [sender && marksOf(sender), author && isUnchecked(state.keys, author) && t("keyNotChecked")]
+      .filter(Boolean).join(" · ");
     insert(state, {
       key, id, from, name, marks, text, timestamp: state.serverTime, edited, mine, delivery: "", privacy,
       file: readAttachment(file),
     });
   }
   if (mine) return;
-  const name = sender?.name ?? from, topic = topicOf(key);
+  const name = author?.name ?? sender?.name ?? from, topic = topicOf(key);
   if (panel !== "chat" || state.window.hidden) cue(state, "message");
   if (panel === "chat") announce(state, t(privacy ? "saidPrivately" : "said", { name, text }), { topic, polite: true });
   // The screen may be shared, or projected in a room.

@@ -6,6 +6,7 @@ import { inAudience, maySendData, mayWritePrivately } from "../client/participan
 import { fileSize, t } from "../i18n.js";
 import { deliver, insert, isUnderway, keyOf } from "./chat.js";
 import { emit } from "./effects.js";
+import { privateKeyOf } from "./encryption.js";
 import { marksOf } from "./names.js";
 import { announce, notify } from "./notices.js";
 import { openPanel } from "./panels.js";
@@ -101,7 +102,12 @@ export function recipientProblem(state) {
   const recipient = recipientOf(state);
   if (recipient === "everyone") return "";
   if (!mayWritePrivately(state.room.self)) return t("privateOff");
-  if (readersOf(state)?.length) return "";
+  const readers = readersOf(state) ?? [];
+  for (const reader of state.room.keys ? readers : []) {
+    const key = privateKeyOf(state, reader);
+    if (typeof key === "string") return t(key, { name: reader.name });
+  }
+  if (readers.length) return "";
   return typeof recipient === "string" ? t("noHostHere") : t("recipientAbsent", { name: recipient.name });
 }
 
@@ -136,7 +142,10 @@ export function sendDraft(state, id) {
   const pending = chat.messages.filter(isUnderway);
   const problem = maySendData(self) ? recipientProblem(state) : t("chatForbidden");
   if (problem || pending.length >= PENDING_LIMIT) return notify(state, problem || t("chatNotSent"));
-  const from = self.identity, to = readersOf(state)?.map(({ identity, name }) => ({ identity, name }));
+  const from = self.identity, to = readersOf(state)?.map(({ identity, name }) => {
+    const keyed = privateKeyOf(state, { identity, name });
+    return typeof keyed === "string" ? { identity, name } : keyed;
+  });
   /** @type {import("./chat.js").Message} */
   const message = {
     key: keyOf({ id, from }), id, from, name: self.shortName, marks: marksOf(self), text, timestamp, edited: false,

@@ -23,9 +23,11 @@ export function captionOf(name, { screen, mine }) {
 
 /**
  * Returns a participant's roles as one text, which is empty for an ordinary participant.
- * @param {{role?: string, guest?: boolean, phone?: boolean, external?: boolean, interpreter?: boolean}} participant
+ * @param {{role?: string} & Partial<Record<"guest" | "suffixed" | "phone" | "external" | "interpreter", boolean>>}
+ *   participant
  */
-export const marksOf = ({ role, guest, phone, external, interpreter }) => [
+export const marksOf = ({ role, guest, suffixed, phone, external, interpreter }) => [
   role === "host" && t("markHost"), role === "cohost" && t("markCohost"),
-  phone ? t("markPhone") : guest && t("markGuest"), external && t("markExternal"), interpreter && t("markInterpreter"),
+  phone ? t("markPhone") : guest && !suffixed && t("markGuest"),
+  external && t("markExternal"), interpreter && t("markInterpreter"),
 ].filter(Boolean).join(" · ");

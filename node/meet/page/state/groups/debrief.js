@@ -100,6 +100,7 @@ export class Debrief extends Store {
   /** @param {(state: State) => void} transition */
   #save(transition) {
     this.update(transition);
-    this.#memory.set("debrief", JSON.stringify(this.state));
+    // A browser writes its storage to disk, where the text and the files' keys of an encrypted chat must not be.
+    this.#memory.set("debrief", JSON.stringify({ ...this.state, ...this.#call.state.room.keys && { chats: [] } }));
   }
 }

@@ -1,7 +1,7 @@
 // @ts-check
 // Remembers every signature key that has shared an epoch with this page during the call. Nothing that a node says
 // resets it, and a name or an identity never stands for a key.
-import { hex } from "./bytes.js";
+import { keyOf } from "./members.js";
 
 /** @import { Member } from "./members.js" */
 
@@ -27,7 +27,7 @@ export class Acquaintances {
   }
 
   /** @param {Uint8Array} signer */
-  isStranger(signer) { return this.#settled && !this.#members.has(hex(signer)); }
+  isStranger(signer) { return this.#settled && !this.#members.has(keyOf({ signer })); }
 
   /**
    * @param {import("./keyring.js").Epoch[]} epochs the active ones
@@ -39,7 +39,7 @@ export class Acquaintances {
       if (epoch.members.length > 1) this.#accompaniedAt = Math.min(this.#accompaniedAt, now);
       for (const member of epoch.members.filter((candidate) => !this.#noted.has(candidate))) {
         this.#noted.add(member);
-        if (this.#members.size < HISTORY_LIMIT) this.#members.set(hex(member.signer), member);
+        if (this.#members.size < HISTORY_LIMIT) this.#members.set(keyOf(member), member);
       }
     }
     this.#settled = now - this.#accompaniedAt >= SETTLING_TIME;

@@ -1,11 +1,10 @@
 // @ts-check
 // Encrypts a private message for one member. Members exchange their public keys on demand, in signed cards, so neither
 // a node nor the key holder can put another key in the place of a listed signer's.
-import { decodeKeyEnvelope, decodeKeyMessage } from "../messages.js";
-import { equal, hex, vector } from "./bytes.js";
-import { MESSAGE_SIZE_LIMIT, sign, verify } from "./wire.js";
+import { vector } from "./bytes.js";
+import { isNamed, keyOf, listedName } from "./members.js";
 
-/** @import { KeyBox, KeyOffer } from "../messages.js" */
+/** @import { KeyBox, KeyCard, KeyOffer } from "../messages.js" */
 /** @import { Member } from "./members.js" */
 
 /** In ms between two cards to one member. Nodes drop key messages beyond their rate, so a request is repeated. */
@@ -13,58 +12,38 @@ const CARD_INTERVAL = 1000;
 /** A box has an HPKE context of its own, which wraps one value. */
 const ONLY_WRAP = 0;
 
-/**
- * It does not check the signature.
- * @param {Uint8Array} payload of a key message
- */
-export function isCard(payload) {
-  try {
-    return payload.length <= MESSAGE_SIZE_LIMIT && Boolean(decodeKeyMessage(decodeKeyEnvelope(payload).body).card);
-  } catch {
-    return false;
-  }
-}
-
 export class Cards {
-  /** @type {Map<string, {offer?: KeyOffer, sentAt: number}>} by signature key, only of listed members */
+  /** @type {Map<string, {offer?: KeyOffer, sender?: Member, sentAt: number}>} by key, only of listed members */
   #known = new Map();
-  #signatory;
-  #keyring;
-  #transmit;
+  #party;
 
-  /**
-   * @param {import("./wire.js").Signatory} signatory
-   * @param {import("./keyring.js").Keyring} keyring
-   * @param {(payload: Uint8Array, to: string[]) => void} transmit
-   */
-  constructor(signatory, keyring, transmit) {
-    this.#signatory = signatory;
-    this.#keyring = keyring;
-    this.#transmit = transmit;
-  }
+  /** @param {import("./agreement.js").Party} party */
+  constructor(party) { this.#party = party; }
 
-  get #members() { return this.#keyring.active.flatMap(({ members }) => members); }
+  get #members() { return this.#party.keyring.active.flatMap(({ members }) => members); }
 
   /** @param {Member} member */
-  #entryOf({ signer }) {
-    const known = this.#known.get(hex(signer));
+  #entryOf(member) {
+    const known = this.#known.get(keyOf(member));
     if (known) return known;
-    const listed = new Set(this.#members.map((member) => hex(member.signer))), entry = { sentAt: -Infinity };
-    this.#known = new Map([...this.#known].filter(([key]) => listed.has(key))).set(hex(signer), entry);
+    const listed = new Set(this.#members.map(keyOf)), entry = { sentAt: -Infinity };
+    this.#known = new Map([...this.#known].filter(([key]) => listed.has(key))).set(keyOf(member), entry);
     return /** @type {NonNullable<typeof known>} */ (entry);
   }
 
   /**
    * @param {string} from
-   * @param {Uint8Array} payload
+   * @param {Uint8Array} signer
+   * @param {KeyCard} card
    * @param {number} now
    */
-  async receive(from, payload, now) {
-    const signed = await verify(this.#signatory, payload), card = signed?.message.card;
-    const member = signed
-      && this.#members.find(({ identity, signer }) => identity === from && equal(signer, signed.signer));
-    if (!member || !card) return;
-    this.#entryOf(member).offer ??= card.offers.find(({ kem }) => this.#signatory.keys.publicKeys.has(kem));
+  async receive(from, signer, card, now) {
+    const member = this.#members.find((other) =>
+      other.identity === from && keyOf(other) === keyOf({ signer }) && isNamed(other, card.sender));
+    if (!member) return;
+    const entry = this.#entryOf(member);
+    entry.offer = card.offers.find(({ kem }) => this.#party.keys.publicKeys.has(kem));
+    entry.sender = card.sender;
     if (card.request) await this.#send(member, false, now);
   }
 
@@ -77,8 +56,15 @@ export class Cards {
     const entry = this.#entryOf(member);
     if (now - entry.sentAt < CARD_INTERVAL) return;
     entry.sentAt = now;
-    const offers = [...this.#signatory.keys.publicKeys].map(([kem, publicKey]) => ({ kem, publicKey }));
-    this.#transmit(await sign(this.#signatory, { card: { offers, request } }), [member.identity]);
+    const { keys, self: { identity, name }, send } = this.#party, sender = { identity, name: listedName(name) };
+    const offers = [...keys.publicKeys].map(([kem, publicKey]) => ({ kem, publicKey }));
+    await send({ card: { offers, request, sender } }, [member.identity]);
+  }
+
+  /** @param {Member} member whose card must be signed under the name that the list gives them */
+  #offerOf(member) {
+    const { offer, sender } = this.#entryOf(member);
+    return isNamed(member, sender) ? offer : undefined;
   }
 
   /**
@@ -88,7 +74,7 @@ export class Cards {
    * @returns {Promise<boolean>} whether it has all
    */
   async collect(members, now) {
-    const missing = members.filter((member) => !this.#entryOf(member).offer);
+    const missing = members.filter((member) => !this.#offerOf(member));
     for (const member of missing) await this.#send(member, true, now);
     return missing.length === 0;
   }
@@ -98,7 +84,7 @@ export class Cards {
    * @param {Uint8Array} reader a signature key
    * @param {string} id of the message
    */
-  #info(sender, reader, id) { return vector("maille 1 private", this.#signatory.context, sender, reader, id); }
+  #info(sender, reader, id) { return vector("maille 2 private", this.#party.context, sender, reader, id); }
 
   /**
    * @param {Member} reader
@@ -107,7 +93,7 @@ export class Cards {
    * @returns {Promise<KeyBox | null>} null without a valid public key
    */
   async box(reader, id, plaintext) {
-    const { keys } = this.#signatory, { offer } = this.#entryOf(reader);
+    const { keys } = this.#party, offer = this.#offerOf(reader);
     const info = this.#info(keys.signer, reader.signer, id);
     const sealed = offer && await keys.encapsulate(offer.kem, offer.publicKey, info).catch(() => undefined);
     if (!offer || !sealed) return null;
@@ -122,7 +108,7 @@ export class Cards {
    * @returns {Promise<Uint8Array>} rejects unless the box is for this page
    */
   async unbox(sender, id, { kem, encapsulation, wrap }) {
-    const { keys } = this.#signatory;
+    const { keys } = this.#party;
     return (await keys.decapsulate(kem, encapsulation, this.#info(sender, keys.signer, id))).unwrap(ONLY_WRAP, wrap);
   }
 }

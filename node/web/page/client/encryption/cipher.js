@@ -11,8 +11,10 @@ import { decrypt, deriveKey, encrypt, readHeader } from "./sframe.js";
 export const CHAT = 0, AUDIO = 1, VIDEO = 2;
 /** A key ID has 12 bits for the epoch's tag, 8 for the sender's position, and 4 for the kind. */
 const TAG_SHIFT = 12, POSITION_SHIFT = 4, POSITION_MASK = 0xff, KIND_MASK = 0xf;
-/** In audio frames of one sender: 10 s of a microphone and a screen's audio. Older frames count as replayed. */
-const REPLAY_WINDOW = 1024;
+/** The least audio frames of an epoch that are remembered: what 8 speakers send until the key rotates. */
+const REPLAY_LIMIT = 120_000;
+/** In bytes, from the end of a frame's authentication tag. A number holds them exactly. */
+const FINGERPRINT_SIZE = 6;
 
 /** @param {Uint8Array} frame */
 export const tagOf = (frame) => Math.floor((readHeader(frame)?.keyID ?? NaN) / 2 ** TAG_SHIFT);
@@ -24,8 +26,8 @@ export class Cipher {
   #counters = [0, 0, 0];
   /** @type {WeakMap<Epoch, Map<number, Promise<import("./sframe.js").FrameKey>>>} */
   #keys = new WeakMap();
-  /** @type {WeakMap<object, ReplayWindow>} by the key of one sender's audio in one epoch */
-  #windows = new WeakMap();
+  /** @type {WeakMap<Epoch, Played>} */
+  #played = new WeakMap();
 
   /**
    * @param {Epoch} epoch
@@ -60,40 +62,48 @@ export class Cipher {
   async open(kind, frame, metadata, now) {
     const header = readHeader(frame);
     if (!header || (header.keyID & KIND_MASK) !== kind) return null;
-    const { keyID, counter } = header, position = (keyID >> POSITION_SHIFT) & POSITION_MASK;
+    const { keyID } = header, position = (keyID >> POSITION_SHIFT) & POSITION_MASK;
     const tag = Math.floor(keyID / 2 ** TAG_SHIFT), retention = kind === CHAT ? CHAT_RETENTION : MEDIA_RETENTION;
     for (const epoch of this.keyring.receiving(tag, retention, now)) {
       const sender = epoch.members[position];
       if (!sender || position === epoch.position) continue;
-      const key = await this.#key(epoch, keyID), window = kind === AUDIO ? this.#windowOf(key) : undefined;
-      if (window?.has(counter)) continue; // most redundant blocks end here
-      const plaintext = await decrypt(key, header, frame, metadata);
-      if (!plaintext || window?.has(counter)) continue; // another stream can have had the frame meanwhile
-      window?.add(counter);
+      const played = kind === AUDIO ? this.#playedIn(epoch) : undefined;
+      if (played?.has(frame)) continue; // most redundant blocks end here
+      const plaintext = await decrypt(await this.#key(epoch, keyID), header, frame, metadata);
+      if (!plaintext || played?.has(frame)) continue; // another stream can have had the frame meanwhile
+      played?.add(frame);
       return { plaintext, epoch, sender };
     }
     return null;
   }
 
-  /** @param {object} key */
-  #windowOf(key) {
-    const window = this.#windows.get(key) ?? new ReplayWindow();
-    this.#windows.set(key, window);
-    return window;
+  /** @param {Epoch} epoch */
+  #playedIn(epoch) {
+    const played = this.#played.get(epoch) ?? new Played();
+    this.#played.set(epoch, played);
+    return played;
   }
 }
 
-class ReplayWindow {
-  /** Each counter has the slot of its remainder. */
-  #slots = new Float64Array(REPLAY_WINDOW).fill(-1);
-  #highest = -1;
+/** @param {Uint8Array} frame */
+const fingerprintOf = (frame) => frame.subarray(-FINGERPRINT_SIZE).reduce((sum, byte) => 256 * sum + byte, 0);
 
-  /** @param {number} counter */
-  has(counter) { return counter <= this.#highest - REPLAY_WINDOW || this.#slots[counter % REPLAY_WINDOW] === counter; }
+/** Recognises a frame by its tag. Any member can encrypt under another's key ID, and so use up a window of counters. */
+class Played {
+  /** @type {Set<number>} */
+  #recent = new Set();
+  /** @type {Set<number>} */
+  #older = new Set();
 
-  /** @param {number} counter */
-  add(counter) {
-    this.#slots[counter % REPLAY_WINDOW] = counter;
-    this.#highest = Math.max(this.#highest, counter);
+  /** @param {Uint8Array} frame */
+  has(frame) {
+    const fingerprint = fingerprintOf(frame);
+    return this.#recent.has(fingerprint) || this.#older.has(fingerprint);
+  }
+
+  /** @param {Uint8Array} frame */
+  add(frame) {
+    if (this.#recent.size >= REPLAY_LIMIT) [this.#older, this.#recent] = [this.#recent, new Set()];
+    this.#recent.add(fingerprintOf(frame));
   }
 }

@@ -22,6 +22,11 @@ const VIDEO_CODECS = ["video/vp8", "video/vp9", "video/av1"];
 /** In ms. The worker reports every second. Checks are counted, because a sleeping computer makes none. */
 const CHECK_INTERVAL = 2000, SILENT_CHECK_LIMIT = 5;
 
+const SEAT_FIELDS = /** @type {const} */ (["identity", "name", "joinedAtMs", "role"]);
+
+/** @type {(participant: import("../participant.js").Participant) => import("./members.js").Seat} */
+const seatOf = ({ identity, name, joinedAtMs, role }) => ({ identity, name, joinedAtMs, role });
+
 /** @param {string} mimeType of a video codec */
 export const isEncryptable = (mimeType) => VIDEO_CODECS.includes(mimeType.toLowerCase());
 
@@ -39,6 +44,8 @@ export class Encryption {
   #ids = new WeakMap();
   #lastID = 0;
   #room = "";
+  /** @type {import("./room.js").Presence | undefined} the last that the worker was told */
+  #presence;
   /** @type {Record<string, string>} the last input of each type that describes a state, in JSON */
   #posted = {};
   #silentChecks = 0;
@@ -152,10 +159,10 @@ export class Encryption {
   assignVideos(receivers, media, roster) {
     const ids = new Map(receivers.map((receiver) => [receiver.track, this.#ids.get(receiver)]));
     const owners = new Map();
-    for (const { identity, tracks } of roster.participants.values()) {
+    for (const { identity, name, tracks } of roster.participants.values()) {
       for (const track of tracks.map(({ sid }) => media.get(sid))) {
         const id = track?.kind === "video" && ids.get(track);
-        if (id) owners.set(id, owners.has(id) ? "" : identity); // a video on two tiles belongs to neither
+        if (id) owners.set(id, owners.has(id) ? null : { identity, name }); // a video on two tiles belongs to neither
       }
     }
     this.#postIfChanged({ type: "owners", owners: Object.fromEntries(owners) });
@@ -167,12 +174,17 @@ export class Encryption {
    * @param {boolean} connected
    */
   observe(name, { self, participants, count }, connected) {
-    if (name !== this.#room) Object.assign(this, { status: NO_KEY, missed: 0 });
-    this.#room = name;
-    const seats = [...participants.values()]
-      .map((seat) => ({ identity: seat.identity, name: seat.name, joinedAtMs: seat.joinedAtMs }));
-    const presence = { seats, count, connected };
-    this.#postIfChanged({ type: "room", name, self: { identity: self.identity, name: self.name }, presence });
+    if (name !== this.#room) {
+      Object.assign(this, { status: { ...NO_KEY, locked: this.status.locked }, missed: 0 });
+      this.#room = name;
+      this.#presence = undefined;
+    }
+    const seats = [...participants.values()].map(seatOf), last = this.#presence;
+    const same = last?.seats.length === seats.length && last.count === count && last.connected === connected
+      && last.seats.every((seat, i) => SEAT_FIELDS.every((field) => seat[field] === seats[i][field]));
+    if (same) return;
+    this.#presence = { seats, count, connected };
+    this.#post({ type: "room", name, self: { identity: self.identity, name: self.name }, presence: this.#presence });
   }
 
   /**
@@ -181,8 +193,14 @@ export class Encryption {
    */
   departed(identity, removed) {
     this.#post({ type: "departed", identity, removed });
-    this.#posted.room = "";
+    this.#presence = undefined;
   }
+
+  /** @param {import("./orders.js").Decision} decision of the user's */
+  decide(decision) { this.#post({ type: "decide", decision }); }
+
+  /** @param {boolean} on the user compares the security code */
+  compare(on) { this.#post({ type: "compare", on }); }
 
   /** @param {import("../outbox.js").Outgoing} message */
   write(message) { this.#post({ type: "write", message }); }
@@ -193,7 +211,7 @@ export class Encryption {
    */
   filter({ participantIdentity: from, user }) {
     if (user?.topic === Topic.KEYS) this.#post({ type: "keys", from, payload: user.payload });
-    else if (user?.topic === Topic.SEALED_CHAT) this.#post({ type: "read", payload: user.payload });
+    else if (user?.topic === Topic.SEALED_CHAT) this.#post({ type: "read", from, payload: user.payload });
     else if (user) return from ? !user.topic : user.topic?.startsWith("maille.") ?? true;
     return false;
   }

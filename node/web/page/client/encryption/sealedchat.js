@@ -2,19 +2,22 @@
 // A room's chat. Every member has every sender's key, so a message is also signed. A private one is first
 // encrypted for its reader.
 import { decodeKeyMessage, encodeKeyMessage } from "../messages.js";
+import { HISTORY_LIMIT } from "./acquaintances.js";
 import { EMPTY, concat, equal } from "./bytes.js";
 import { CHAT, tagOf } from "./cipher.js";
 import { CHAT_RETENTION } from "./keyring.js";
-import { listedName } from "./members.js";
+import { describe, isNamed, keyOf, listedName } from "./members.js";
 import { MESSAGE_SIZE_LIMIT, sign, verify } from "./wire.js";
 
 /** @import { Outgoing } from "../outbox.js" */
 /** @import { Epoch } from "./keyring.js" */
+/** @import { Keyed, Named } from "./members.js" */
 
 /**
  * @typedef {{payload: Uint8Array, reader: string}} Copy reader is an identity, or "" for everyone
- * @typedef {{id: string, from: string, text: string, file: string, readers: number, toHosts: boolean}} Opened readers
- *   is 1 for a private message, and otherwise 0
+ * @typedef {{id: string, from: string, author: Keyed, text: string, file: string, readers: number, toHosts: boolean}}
+ *   Opened readers is 1 for a private message, and otherwise 0
+ * @typedef {{from: string, payload: import("./bytes.js").Bytes, deadline: number, keyed: boolean}} Incoming
  *
  * @typedef {object} Handlers
  * @property {(id: string, copies: Copy[] | null) => void} sealed null if the message will not be sent
@@ -34,21 +37,23 @@ const TEXT_LIMIT = 16 << 10;
 export class SealedChat {
   /** @type {{message: Outgoing, writtenAt: number}[]} the page limits their number */
   #outgoing = [];
-  /** @type {{payload: import("./bytes.js").Bytes, deadline: number, keyed: boolean}[]} */
+  /** @type {Incoming[]} */
   #incoming = [];
-  #signatory;
+  /** @type {Map<string, Named>} by identity, as the roster has last had them. A message can outlast its sender. */
+  #seen = new Map();
+  #party;
   #cipher;
   #cards;
   #on;
 
   /**
-   * @param {import("./wire.js").Signatory} signatory
+   * @param {import("./agreement.js").Party} party
    * @param {import("./cipher.js").Cipher} cipher
    * @param {import("./cards.js").Cards} cards
    * @param {Handlers} on
    */
-  constructor(signatory, cipher, cards, on) {
-    this.#signatory = signatory;
+  constructor(party, cipher, cards, on) {
+    this.#party = party;
     this.#cipher = cipher;
     this.#cards = cards;
     this.#on = on;
@@ -60,14 +65,21 @@ export class SealedChat {
    */
   write(message, now) { this.#outgoing.push({ message, writtenAt: now }); }
 
+  /** @param {Named[]} seats */
+  observe(seats) {
+    if (this.#seen.size >= HISTORY_LIMIT) this.#seen.clear();
+    for (const seat of seats) this.#seen.set(seat.identity, seat);
+  }
+
   /**
+   * @param {string} from the node's word
    * @param {Uint8Array} payload
    * @param {number} now
    */
-  receive(payload, now) {
+  receive(from, payload, now) {
     if (payload.length > MESSAGE_SIZE_LIMIT) return;
-    const keyed = this.#cipher.keyring.active.length > 0;
-    this.#incoming.push({ payload: concat(payload), deadline: now + KEY_TIMEOUT, keyed });
+    const keyed = this.#party.keyring.active.length > 0;
+    this.#incoming.push({ from, payload: concat(payload), deadline: now + KEY_TIMEOUT, keyed });
     if (this.#incoming.length > WAITING_LIMIT) this.#giveUp(this.#incoming[0]);
   }
 
@@ -79,15 +91,15 @@ export class SealedChat {
 
   /**
    * Encrypts and decrypts what has a key now.
-   * @param {import("./agreement.js").Presence} presence a message waits during an outage, which can hide a removal
+   * @param {boolean} connected a message waits during an outage, which can hide a removal
    * @param {number} now
    */
-  async flush({ connected, seats }, now) {
-    const { keyring } = this.#cipher;
+  async flush(connected, now) {
+    const { keyring, seats } = this.#party;
     for (const entry of connected ? [...this.#outgoing] : []) {
       const epoch = keyring.sending(now), { message, writtenAt } = entry, isPrivate = Boolean(message.to?.length);
       const listed = new Set(epoch?.members.map(({ identity }) => identity));
-      const early = now < writtenAt + AUDIENCE_TIMEOUT && seats.some(({ identity }) => !listed.has(identity));
+      const early = now < writtenAt + AUDIENCE_TIMEOUT && [...seats.keys()].some((other) => !listed.has(other));
       if (!epoch || early) break;
       const copies = await (isPrivate ? this.#sealPrivate(epoch, message, now) : this.#sealPublic(epoch, message));
       if (!this.#outgoing.includes(entry) || (!copies && !isPrivate)) break;
@@ -96,13 +108,13 @@ export class SealedChat {
       this.#on.sealed(message.id, copies);
     }
     for (const entry of [...this.#incoming]) {
-      const hasKey = keyring.receiving(tagOf(entry.payload), CHAT_RETENTION, now).length > 0;
-      const message = hasKey ? await this.#open(entry.payload, now) : null;
+      const ready = this.#seen.has(entry.from) && keyring.receiving(tagOf(entry.payload), CHAT_RETENTION, now).length > 0;
+      const message = ready ? await this.#open(entry, now) : null;
       if (!this.#incoming.includes(entry)) continue;
       if (message) {
         this.#incoming = this.#incoming.filter((other) => other !== entry);
         this.#on.opened(message);
-      } else if (hasKey || now >= entry.deadline) {
+      } else if (ready || now >= entry.deadline) {
         this.#giveUp(entry);
       }
     }
@@ -114,7 +126,8 @@ export class SealedChat {
    * @returns {Promise<Uint8Array | null>} null if a removal has blocked the epoch
    */
   async #seal(epoch, chat) {
-    const signed = await sign(this.#signatory, { chat: { ...chat, term: epoch.term, epoch: epoch.number } });
+    const { identity, name } = this.#party.self, sender = { identity, name: listedName(name) };
+    const signed = await sign(this.#party, { chat: { ...chat, sender, term: epoch.term, epoch: epoch.number } });
     return this.#cipher.seal(epoch, CHAT, concat(signed), EMPTY);
   }
 
@@ -128,15 +141,15 @@ export class SealedChat {
   }
 
   /**
-   * A reader must be listed under the name that the user has seen, because a node can swap two names in its roster.
+   * A reader must be listed with the key and the name that they had when the user sent the message.
    * @param {Epoch} epoch
    * @param {Outgoing} message
    * @param {number} now
    * @returns {Promise<Copy[] | null>} null unless it can be encrypted for all its readers now
    */
   async #sealPrivate(epoch, { id, text, file, toHosts, to = [] }, now) {
-    const readers = to.flatMap(({ identity, name }) =>
-      epoch.members.find((member) => member.identity === identity && member.name === listedName(name)) ?? []);
+    const readers = to.flatMap((reader) =>
+      epoch.members.find((member) => keyOf(member) === reader.key && isNamed(member, reader)) ?? []);
     const ready = readers.length === to.length && await this.#cards.collect(readers, now);
     if (!ready) return null;
     const plaintext = encodeKeyMessage({ chat: { text, file, toHosts } }), copies = [];
@@ -155,19 +168,23 @@ export class SealedChat {
   }
 
   /**
-   * @param {import("./bytes.js").Bytes} payload
+   * The author's signature, the list and the node must agree on who has written it. So neither a key holder nor a node
+   * can give it another author, and together they need a key that shows as not compared.
+   * @param {Incoming} incoming
    * @param {number} now
    */
-  async #open(payload, now) {
+  async #open({ from, payload }, now) {
     const opened = await this.#cipher.open(CHAT, payload, EMPTY, now);
-    const signed = opened && await verify(this.#signatory, opened.plaintext), chat = signed?.message.chat;
+    const signed = opened && await verify(this.#party, opened.plaintext), chat = signed?.message.chat;
     if (!opened || !chat?.id || !signed) return null;
     const { sender, epoch: { term, number } } = opened;
     if (!equal(signed.signer, sender.signer) || !equal(chat.term, term) || chat.epoch !== number) return null;
+    const named = isNamed(sender, chat.sender) && isNamed(sender, this.#seen.get(from));
+    if (!named || !this.#party.access.permits(sender)) return null;
     const { id, box } = chat, content = !box ? chat
       : await this.#cards.unbox(sender.signer, id, box).then((bytes) => decodeKeyMessage(bytes).chat).catch(() => null);
     if (!content) return null;
-    const { text, file, toHosts } = content;
-    return { id, from: sender.identity, text: text.slice(0, TEXT_LIMIT), file, readers: box ? 1 : 0, toHosts };
+    const { text, file, toHosts } = content, author = describe(sender);
+    return { id, from, author, text: text.slice(0, TEXT_LIMIT), file, readers: box ? 1 : 0, toHosts };
   }
 }

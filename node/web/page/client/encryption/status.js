@@ -1,40 +1,60 @@
 // @ts-check
 // What users are told about a room's keys.
 import { HISTORY_LIMIT } from "./acquaintances.js";
-import { equal, hex, vector } from "./bytes.js";
+import { bigEndian, concat, vector } from "./bytes.js";
 import { HYBRID } from "./kem.js";
+import { describe, memoized } from "./members.js";
 
-/** @import { Member } from "./members.js" */
+/** @import { Keyed, Member, Named } from "./members.js" */
 
 /**
- * @typedef {{key: string, identity: string, name: string}} Keyed someone in a signed list; key is their signature key
- *
- * @typedef {object} Status
- * @property {boolean} sending the page has a key to encrypt with
+ * @typedef {object} Lists
  * @property {Keyed[]} members all who can decrypt what the page sends, the key holder first
  * @property {Keyed[]} holders those among them who have made a key. There are several while the key holder changes.
  * @property {boolean} holding the page is the key holder
  * @property {Keyed[]} former the others who have shared a key with the page during the call
  * @property {boolean} formerTruncated
- * @property {string} code "" unless there is exactly one key holder
+ * @property {string[]} removed the identities of those among them whom a host has removed
+ * @property {string} code the security code, or ""
+ * @property {Keyed[]} covered the list that it stands for
+ * @property {boolean} late the others compare a list from before this page had the key
  * @property {boolean} postQuantum all members have received the key by the hybrid KEM
+ *
+ * @typedef {object} Standing
+ * @property {boolean} sending the page has a key to encrypt with
+ * @property {boolean} locked a new key needs an admission
+ * @property {boolean} refused this page waits for one
+ * @property {Keyed[]} asking those who wait for one from this page's user
+ * @property {Keyed[]} unadmitted those who have the key without one. The page then encrypts nothing.
+ * @property {number} decided counts the user's decisions that the page acts on
+ * @property {Keyed[]} unconfirmed the members whose pages have not confirmed them all
+ * @property {(Named & {newer: boolean})[]} incompatible participants with another version of the protocol
+ *
+ * @typedef {Lists & Standing} Status
  */
 
 /** @type {Status} */
 export const NO_KEY = {
-  sending: false, members: [], holders: [], holding: false, former: [], formerTruncated: false, code: "",
-  postQuantum: false,
+  members: [], holders: [], holding: false, former: [], formerTruncated: false, removed: [], code: "", covered: [],
+  late: false, postQuantum: false, sending: false, locked: false, refused: false, asking: [], unadmitted: [],
+  decided: 0, unconfirmed: [], incompatible: [],
 };
 
-/** 30 digits are 99 bits. An attacker needs a second preimage, because the honest key holder's key is random. */
-const CODE_DIGITS = 30;
+/** 50 digits are 166 bits. A key holder chooses the list that each page sees, so a collision must be out of reach. */
+const CODE_DIGITS = 50;
+
+/** @type {(member: Member) => Uint8Array} */
+const entryOf = memoized(({ signer, identity, name, kem }) => vector(signer, identity, name, bigEndian(kem, 4)));
+
+/** @type {(member: Member) => string} */
+const labelOf = memoized((member) => JSON.stringify(describe(member)));
 
 /**
  * @param {Uint8Array} context
- * @param {Member} holder
+ * @param {Member[]} members
  */
-async function codeOf(context, { signer, identity, name }) {
-  const digest = await crypto.subtle.digest("SHA-256", vector("maille 1 code", context, signer, identity, name));
+async function codeOf(context, members) {
+  const digest = await crypto.subtle.digest("SHA-256", concat(vector("maille 2 code", context), ...members.map(entryOf)));
   const value = new Uint8Array(digest).reduce((sum, byte) => sum * 256n + BigInt(byte), 0n);
   return String(value % 10n ** BigInt(CODE_DIGITS)).padStart(CODE_DIGITS, "0");
 }
@@ -43,27 +63,24 @@ async function codeOf(context, { signer, identity, name }) {
  * @param {Member[]} members
  * @returns {Keyed[]} without repetitions
  */
-function describe(members) {
-  const all = [...new Set(members)].map(({ signer, identity, name }) => ({ key: hex(signer), identity, name }));
-  return [...new Map(all.map((keyed) => [JSON.stringify(keyed), keyed])).values()];
-}
+const describeAll = (members) => [...new Map(members.map((member) => [labelOf(member), describe(member)])).values()];
 
 /**
- * @param {Uint8Array} context
- * @param {import("./keyring.js").Epoch[]} epochs the active ones
- * @param {boolean} sending
- * @param {ReadonlyMap<string, Member>} history by signature key
- * @returns {Promise<Status>}
+ * @param {import("./agreement.js").Party} party
+ * @param {ReadonlyMap<string, Member>} history by key
+ * @returns {Promise<Lists>}
  */
-export async function statusOf(context, epochs, sending, history) {
-  const lists = epochs.toReversed().map(({ members }) => members), listed = lists.flat(), [holder] = listed;
-  const members = describe(listed), current = new Set(members.map(({ key }) => key));
-  // The page can encrypt with any of these epochs, so the code must hold for all.
-  const undisputed = holder && lists.every(([first]) => equal(first.signer, holder.signer));
+export async function listsOf({ context, keyring, access }, history) {
+  const { active, latest, frozen } = keyring, lists = active.toReversed().map(({ members }) => members);
+  const permitted = (/** @type {Member} */ member) => access.permits(member);
+  const listed = [...new Set(/** @type {Member[]} */ ([]).concat(...lists))].filter(permitted), members = describeAll(listed);
+  const current = new Set(members.map(({ key }) => key)), covered = frozen ?? latest?.members ?? [];
   return {
-    sending, members, holders: describe(lists.map(([first]) => first)), holding: epochs.at(-1)?.position === 0,
-    former: [...history].flatMap(([key, { identity, name }]) => (current.has(key) ? [] : [{ key, identity, name }])),
-    formerTruncated: history.size >= HISTORY_LIMIT, code: undisputed ? await codeOf(context, holder) : "",
+    members, holders: describeAll(lists.map(([first]) => first).filter(permitted)), holding: latest?.position === 0,
+    former: [...history].flatMap(([key, member]) => (current.has(key) ? [] : [describe(member)])),
+    removed: [...history.values()].filter((member) => access.isRemoved(member)).map(({ identity }) => identity),
+    formerTruncated: history.size >= HISTORY_LIMIT, covered: covered.map(describe), late: frozen?.length === 0,
     postQuantum: listed.length > 0 && listed.every(({ kem }) => kem === HYBRID),
+    code: covered.length > 0 ? await codeOf(context, covered) : "",
   };
 }

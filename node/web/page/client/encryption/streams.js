@@ -3,6 +3,7 @@
 import { EMPTY, concat } from "./bytes.js";
 import { AUDIO, VIDEO, tagOf } from "./cipher.js";
 import { joinSealedVideo, readRED, splitClearVideo, splitSealedVideo, videoMetadata, writeRED } from "./framing.js";
+import { isNamed } from "./members.js";
 
 /** @import { Bytes } from "./bytes.js" */
 
@@ -119,10 +120,10 @@ export class Sender {
 }
 
 export class Receiver {
-  /** The identity of the participant on whose tile a video is shown. */
-  owner = "";
-  /** When the stream first met a tag whose key was on its way. */
-  #awaited = { tag: NaN, since: 0 };
+  /** @type {import("./members.js").Named | undefined} the participant on whose tile a video is shown */
+  owner;
+  /** @type {{after: unknown, since: number}} it waits once after each epoch, or else any sender could hold it up */
+  #awaited = { after: undefined, since: 0 };
   #keys;
 
   /**
@@ -142,7 +143,8 @@ export class Receiver {
   async #open(kind, sealed, metadata) {
     const { cipher, now, changed } = this.#keys, tag = tagOf(sealed);
     while (cipher.keyring.expects(tag)) {
-      if (this.#awaited.tag !== tag) this.#awaited = { tag, since: now() };
+      const { latest } = cipher.keyring;
+      if (this.#awaited.after !== latest) this.#awaited = { after: latest, since: now() };
       if (now() - this.#awaited.since >= RECEIVE_TIMEOUT) break;
       await changed();
     }
@@ -153,9 +155,9 @@ export class Receiver {
   async video(frame) {
     const parts = splitSealedVideo(frame.data);
     const opened = parts && await this.#open(VIDEO, parts.body, videoMetadata(parts));
-    const passed = opened?.sender.identity === this.owner;
+    const passed = opened ? isNamed(opened.sender, this.owner) : false;
     this.recovery.note(frame, passed, this.#keys.now());
-    return passed && parts ? concat(parts.clear, opened.plaintext) : null;
+    return passed && parts && opened ? concat(parts.clear, opened.plaintext) : null;
   }
 
   /** @param {Frame} frame */

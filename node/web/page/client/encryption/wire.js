@@ -1,6 +1,6 @@
 // @ts-check
 // Signs and verifies the messages of proto/livekit/keys.proto.
-import { decodeKeyEnvelope, decodeKeyMessage, encodeKeyEnvelope, encodeKeyMessage } from "../messages.js";
+import { KeyVersion, decodeKeyEnvelope, decodeKeyMessage, encodeKeyEnvelope, encodeKeyMessage } from "../messages.js";
 import { vector } from "./bytes.js";
 
 /** @import { KeyMessage, KeyMessageInit } from "../messages.js" */
@@ -27,21 +27,34 @@ export const contextOf = (meeting, room) => vector(meeting, room);
  * @param {Uint8Array} holder a signature key
  * @param {Uint8Array} member a signature key
  */
-export const channelInfo = (context, term, holder, member) => vector("maille 1 channel", context, term, holder, member);
+export const channelInfo = (context, term, holder, member) => vector("maille 2 channel", context, term, holder, member);
 
 /**
  * @param {Uint8Array} context
  * @param {Uint8Array} body
  */
-const signedData = (context, body) => vector("maille 1 message", context, body);
+const signedData = (context, body) => vector("maille 2 message", context, body);
 
 /**
  * @param {Signatory} signatory
  * @param {KeyMessageInit} message
  */
 export async function sign({ keys, context }, message) {
-  const body = encodeKeyMessage(message);
-  return encodeKeyEnvelope({ signer: keys.signer, body, signature: await keys.sign(signedData(context, body)) });
+  const body = encodeKeyMessage(message), signature = await keys.sign(signedData(context, body));
+  return encodeKeyEnvelope({ signer: keys.signer, body, signature, version: KeyVersion.CURRENT });
+}
+
+/**
+ * @param {Uint8Array} payload
+ * @returns {number | undefined} the KeyVersion that it claims, unless it is malformed
+ */
+export function versionOf(payload) {
+  try {
+    const envelope = payload.length <= MESSAGE_SIZE_LIMIT ? decodeKeyEnvelope(payload) : undefined;
+    return envelope?.signature.length ? envelope.version : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /**

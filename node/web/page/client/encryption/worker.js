@@ -9,7 +9,7 @@ import { Vault } from "./vault.js";
 /**
  * @typedef {{id: number, kind: "audio" | "video", sends: boolean}} StreamOptions
  * @typedef {Record<number, Record<number, string>>} Codecs the MIME types, by stream and payload type
- * @typedef {Record<number, string>} Owners the identity on whose tile each video is shown, by stream
+ * @typedef {Record<number, import("./members.js").Named | null>} Owners on whose tile each video is shown, by stream
  * @typedef {{type: "start", meeting: string, libraries: string}} Start libraries is a URL's prefix, or ""
  * @typedef {import("./vault.js").Command | Start
  *   | {type: "codecs", codecs: Codecs} | {type: "owners", owners: Owners}} Input
@@ -103,7 +103,7 @@ async function transform(transformer) {
     const { done, value: frame } = await reader.read().catch(closed);
     if (done) return;
     const { payloadType, rtpTimestamp = frame.timestamp } = needsMetadata ? frame.getMetadata() : NO_METADATA;
-    if (stream instanceof Receiver) stream.owner = owners[id] ?? "";
+    if (stream instanceof Receiver) stream.owner = owners[id] ?? undefined;
     const data = await stream[kind]({
       data: new Uint8Array(frame.data), mimeType: codecs[id]?.[payloadType] ?? "", keyframe: frame.type === "key",
       timestamp: rtpTimestamp,

@@ -1,35 +1,50 @@
 // @ts-check
 // What an end-to-end encrypted meeting adds to the call: the security code, the marks of who has the key, and warnings.
 import { t } from "../../i18n.js";
-import { confirmCode } from "../../state/encryption.js";
+import { confirmCode, isUnchecked } from "../../state/encryption.js";
+import { decideOnKeys } from "../../state/keydecisions.js";
+import { namesOf } from "../../state/keywarnings.js";
 import { openDialog } from "../dialogs.js";
 import { h } from "../elements.js";
+import { draw } from "../render.js";
 import { box, button, heading, hint, icon, toolButton } from "../widgets.js";
 
 /** @import { Call } from "../../call.js" */
-/** @import { Keyed } from "../../client/encryption/status.js" */
+/** @import { Keyed } from "../../client/encryption/members.js" */
+/** @import { Status } from "../../client/encryption/status.js" */
 /** @import { CallState } from "../../state/call.js" */
 
 /**
  * @param {Readonly<CallState>} state
  * @returns {import("./header.js").Indicator}
  */
-export const encryptionIndicator = ({ room: { keys } }) => ({
-  id: "encrypted", symbol: "padlock", label: t("encryptedShort"),
-  sentence: keys ? `${t(keys.postQuantum ? "encryptedPostQuantum" : "encryptedCall")} ${t("serverSees")}` : "",
-});
+export function encryptionIndicator({ room: { keys }, keys: { checked, unchecked, departed } }) {
+  const compared = checked.size > 0 && unchecked.size === 0;
+  const sentences = keys && [
+    t(keys.postQuantum ? "encryptedPostQuantum" : "encryptedCall"), t(compared ? "codeCompared" : "codeNotCompared"),
+    departed.size > 0 && t("keyDeparted", { names: namesOf([...departed.values()]) }), keys.locked && t("keyLocked"),
+    t("serverSees"),
+  ];
+  return {
+    id: "encrypted", symbol: "padlock", label: t("encryptedShort"), sentence: sentences?.filter(Boolean).join(" ") ?? "",
+    controls: (call) => button(t("securityCode"), { id: "status-code", class: "small" }, () => openCode(call)),
+  };
+}
 
 /**
  * @param {Call} call
  * @returns {import("./cards.js").Card}
  */
 export function keysCard(call) {
-  const { text, level, check } = call.state.keys.warning, label = t("codeCheck");
+  const { text, level, check, admit } = call.state.keys.warning, common = { "data-focus-fallback": "more" };
   return {
     id: "keys-warning", text, level, live: { role: "alert" },
-    controls: check && h("button", {
-      id: "keys-check", type: "button", class: "primary", "data-focus-fallback": "more", onclick: () => openCode(call),
-    }, label),
+    controls: [
+      admit.length > 0 && button(t("keyAdmit"),
+        { ...common, id: "keys-admit", class: "primary", "data-subject": admit.map(({ key }) => key).join() },
+        () => call.update(decideOnKeys, { kind: "admit", keys: admit })),
+      check && button(t("codeCheck"), { ...common, id: "keys-check", class: "primary" }, () => openCode(call)),
+    ],
   };
 }
 
@@ -52,8 +67,8 @@ export const clearNotice = ({ room }, key) => room.keys && hint(t(key), { class:
 export function keyMarkOf({ room, keys }, identity) {
   if (!room.keys) return "";
   if (keys.keyless.has(identity)) return "lacksKey";
-  const isUnchecked = (/** @type {Keyed} */ member) => member.identity === identity && keys.unchecked.has(member.key);
-  if (keys.unchecked.size && room.keys.members.some(isUnchecked)) return "keyNotChecked";
+  const unchecked = (/** @type {Keyed} */ member) => member.identity === identity && isUnchecked(keys, member);
+  if (keys.unchecked.size && room.keys.members.some(unchecked)) return "keyNotChecked";
   return room.keys.members[0]?.identity === identity ? "keyHolder" : "hasKey";
 }
 
@@ -70,36 +85,56 @@ export function keysSection(call) {
         h("p", {}, h("bdi", {}, name), " ", h("span", { class: "hint" }, t("keyOnly")))))));
 }
 
-/** @param {Call} call */
+/**
+ * The dialog keeps the code and its list until the user asks for new ones, so that they confirm what they have read.
+ * @param {Call} call
+ */
 function openCode(call) {
-  const compared = call.state.room.keys?.members ?? [];
-  const dialog = openDialog(t("securityCode"), ({ close }) => [
-    codeView(call.state),
-    box("row end",
-      button(t("close"), { id: "code-close" }, close),
-      call.state.room.keys?.code && button(t("codeConfirm"), { id: "code-confirm", class: "primary" }, () => {
-        call.update(confirmCode, compared);
-        close();
-      })),
-  ], { id: "code-dialog" });
+  /** @type {Status | undefined} */
+  let shown;
+  function view(/** @type {import("../dialogs.js").Dialog} */ { close }) {
+    const live = call.state.room.keys;
+    if (!shown?.code) shown = live;
+    const { code = "", covered = [] } = shown ?? {};
+    return [
+      code && live?.code && live.code !== code && box("row", h("p", { role: "status" }, t("codeChanged")),
+        button(t("codeRenew"), { id: "code-renew", class: "small", "data-focus-fallback": "code-close" }, () => {
+          shown = live;
+          draw();
+        })),
+      shown?.code ? codeView(shown, call.state.keys) : h("p", { role: "status" }, t(live?.late ? "codeLate" : "codePending")),
+      box("row end",
+        button(t("close"), { id: "code-close" }, close),
+        code && button(t("codeConfirm"), { id: "code-confirm", class: "primary" }, () => {
+          call.update(confirmCode, covered);
+          close();
+        })),
+    ];
+  }
+  const dialog = openDialog(t("securityCode"), view, { id: "code-dialog" });
+  call.session.encryption?.compare(true);
+  dialog.signal.addEventListener("abort", () => call.session.encryption?.compare(false));
   call.signal.addEventListener("abort", dialog.close, { signal: dialog.signal });
 }
 
-/** @param {Readonly<CallState>} state */
-function codeView({ room: { keys }, keys: { unchecked } }) {
-  if (!keys?.code) return h("p", { role: "status" }, t("codePending"));
-  const { code, members, former, formerTruncated, postQuantum } = keys, [holder] = members;
+/**
+ * @param {Status} status
+ * @param {Readonly<CallState["keys"]>} keys
+ */
+function codeView({ code, covered, members, former, formerTruncated, holding, postQuantum }, keys) {
+  const inCode = new Set(covered.map(({ key }) => key)), outside = (/** @type {Keyed} */ { key }) => !inCode.has(key);
   /** @type {(member: Keyed, i: number) => import("../elements.js").Child} */
-  const entry = ({ key, name }, i) =>
-    [i > 0 && ", ", h("bdi", {}, name), unchecked.has(key) && h("strong", {}, ` (${t("keyNotChecked")})`)];
+  const entry = (member, i) =>
+    [i > 0 && ", ", h("bdi", {}, member.name), isUnchecked(keys, member) && h("strong", {}, ` (${t("keyNotChecked")})`)];
   /** @type {(title: string, id: string, people: Keyed[], more?: boolean) => import("../elements.js").Child} */
   const names = (title, id, people, more) => people.length > 0
     && [heading("h3", t(title, { n: people.length })), h("p", { id }, people.map(entry), more && "…")];
   return box("stack",
-    h("p", {}, keys.holding ? t("codeReadFirst") : t("codeListen", { name: holder.name })),
+    h("p", {}, holding ? t("codeReadFirst") : t("codeListen", { name: covered[0].name })),
     h("p", { id: "code", role: "status" }, code.match(/\d{5}/g)?.map((group) => [h("span", {}, group), " "])),
     h("p", {}, t("codeCheckNames")),
-    box("stack tight",
-      names("keyMembers", "code-members", members), names("keyFormer", "code-former", former, formerTruncated)),
+    box("stack tight", names("keyMembers", "code-members", covered),
+      names("keyOutside", "code-outside", members.filter(outside)),
+      names("keyFormer", "code-former", former.filter(outside), formerTruncated)),
     hint(`${t(postQuantum ? "codePostQuantum" : "codeClassical")} ${t("serverSees")} ${t("codeLimits")}`));
 }
