@@ -3,12 +3,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { breathlessMicrophone } from "../council/gaps.mjs";
 import { assert, until } from "../lib/check.mjs";
 import { all } from "../network/deployment.mjs";
-import { Rig, converse, deploy, leave, perceivedBy, perceives, shareKey } from "./rig.mjs";
+import { Rig, converse, deploy, leave, shareKey, timeToHear } from "./rig.mjs";
 
 const ROUNDS = 5;
 /** In ms. The bandwidth estimate settles before a measurement. */
 const SETTLE_TIME = 6000, MEASURE_TIME = 6000;
-const NEWCOMER_LIMIT = 2000, RATIO_LIMIT = 1.1;
+const NEWCOMER_LIMIT = 500, RATIO_LIMIT = 1.1;
 
 const median = (values) => values.toSorted((a, b) => a - b)[values.length >> 1];
 
@@ -82,11 +82,8 @@ async function measureJoins(ctx) {
     await sleep(SETTLE_TIME);
     const before = await pair[1].do(5, receivedTotals);
     for (let round = 0; round < ROUNDS; round++) {
-      const clock = () => addEventListener("submit", () => { globalThis.clickedAt = Date.now(); }, true);
-      const newcomer = await rig.enter("Newcomer", { region: "brest", patches: [[clock]] });
-      await perceives(newcomer, [pair[0].tone]);
-      const clickedAt = await newcomer.do(5, () => globalThis.clickedAt);
-      delays[encrypted].push((await perceivedBy(newcomer))[pair[0].tone].first - clickedAt);
+      const { person: newcomer, ms } = await timeToHear(rig, "Newcomer", pair[0].tone);
+      delays[encrypted].push(ms);
       await leave(ctx, newcomer);
       if (encrypted) await shareKey(pair);
       else await until("the newcomer has left", 5, () => pair[0].do(5, ({ session }) => session.roster.count === 2));
@@ -107,7 +104,7 @@ export default {
   name: "encryption-cost",
   cases: [
     { name: "three nodes start", vital: true, run: start },
-    { name: "a newcomer hears the call at most 2 s later, and the others notice nothing", run: measureJoins },
+    { name: "a newcomer hears the call at most 0.5 s later, and the others notice nothing", run: measureJoins },
     { name: "with cameras on, it takes at most 10% more bits; its CPU time is a figure", run: measureLoad },
   ].map((step) => ({ seconds: 90, ...step })),
 };

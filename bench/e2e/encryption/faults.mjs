@@ -5,13 +5,14 @@ import { shows } from "../workday/office.mjs";
 import { Capture } from "./capture.mjs";
 import { exposeWorkers, sendClear } from "./markers.mjs";
 import {
-  PAGE_SERVER, REGIONS, Rig, converse, deploy, leave, markersOf, perceivedBy, perceives, shareKey, startPageServer,
+  PAGE_SERVER, REGIONS, Rig, converse, deploy, leave, longestSilence, markersOf, perceivedBy, perceives, shareKey,
+  startPageServer, timeToHear,
 } from "./rig.mjs";
 
 /** In ms. A clear frame would be decoded well within it. */
 const OBSERVATION_TIME = 4000;
 /** In ms. */
-const NEWCOMER_LIMIT = 20_000;
+const NEWCOMER_LIMIT = 4000;
 
 async function open(ctx) {
   const deployment = await deploy(ctx), rig = ctx.rig = await Rig.open(deployment, true);
@@ -42,14 +43,13 @@ async function injectClear(ctx) {
 async function vanish(ctx) {
   const { rig, holder, ada, firefox } = ctx, { network } = rig.deployment;
   await shareKey([holder, ada, firefox]);
-  for (const region of REGIONS) for (const way of [["home", region], [region, "home"]]) await network.cut(...way);
-  const cutAt = Date.now(), newcomer = await rig.enter("Newcomer");
-  let gap = 0;
-  await until("the newcomer hears the call", NEWCOMER_LIMIT / 1000, async () => {
-    gap = Math.max(gap, await firefox.do(5, (_, tone) => Date.now() - globalThis.perceived[tone].last, ada.tone));
-    return ada.tone in await perceivedBy(newcomer);
+  async function cut() {
+    for (const region of REGIONS) for (const way of [["home", region], [region, "home"]]) await network.cut(...way);
+  }
+  let newcomer, waited;
+  const gap = await longestSilence(firefox, ada.tone, async () => {
+    ({ person: newcomer, ms: waited } = await timeToHear(rig, "Newcomer", ada.tone, cut));
   });
-  const waited = (await perceivedBy(newcomer))[ada.tone].first - cutAt;
   ctx.report.measure("encryption: a newcomer hears the call after the key holder has vanished", waited, "ms");
   ctx.report.measure("encryption: longest time without the tone between the others meanwhile", gap, "ms");
   assert(waited < NEWCOMER_LIMIT && gap < 1500, `the newcomer waited for ${waited} ms, and the gap was ${gap} ms`);

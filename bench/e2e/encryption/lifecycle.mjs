@@ -104,7 +104,7 @@ async function remove(ctx) {
   await sleep(2 * REMOVAL_LIMIT);
   const code = await works(ctx, [ada, firefox, ben], "after the removal");
   if (!rig.encrypted) return;
-  assert(code === ctx.code, "the code has changed, although the key holder has not");
+  assert(code === ctx.code, "the code has changed, although the list is the same again");
   // A redundant block repeats audio from before.
   const known = new Set(capture.frames.filter(({ at }) => at < removedAt).map(({ tags }) => tags.at(-1)));
   const last = capture.frames.findLast(({ tags }) => known.has(tags.at(-1))).at - removedAt;

@@ -40,7 +40,7 @@ export function useMarkers(_client, frequency) {
 
 /**
  * Sets globalThis.perceived, which has for each tone when it was first and last heard, and for each video when its
- * marker was, as in "Ada camera". It also has when the page connected.
+ * marker was, as in "Ada camera", and the longest gap between. It also has when the page connected.
  * @param {unknown} _client
  * @param {number[]} frequencies
  */
@@ -49,7 +49,10 @@ export function watchMarkers(_client, frequencies) {
   const analyser = new AnalyserNode(context, { fftSize: 4096, smoothingTimeConstant: 0 }), runs = {};
   const spectrum = new Float32Array(analyser.frequencyBinCount);
   const canvas = new OffscreenCanvas(8, 8).getContext("2d", { willReadFrequently: true });
-  const note = (key) => { perceived[key] = { first: perceived[key]?.first ?? Date.now(), last: Date.now() }; };
+  function note(key) {
+    const now = Date.now(), { first = now, last = now, gap = 0 } = perceived[key] ?? {};
+    perceived[key] = { first, last: now, gap: Math.max(gap, now - last) };
+  }
   const level = (frequency) => spectrum[Math.round((frequency * analyser.fftSize) / context.sampleRate)];
   function listen(room) {
     for (const track of room.audible.filter((candidate) => !connected.has(candidate))) {
@@ -74,7 +77,7 @@ export function watchMarkers(_client, frequencies) {
       const source = owner.tracks.find((track) => track.sid === sid).source === 1 ? "camera" : "screen";
       const marked = [1, 5].every((y) => near(1, y, [255, 0, 255]) && near(6, y, [0, 255, 255]));
       const count = element.mozPaintedFrames ?? element.getVideoPlaybackQuality().totalVideoFrames;
-      if (marked && count !== element.lastCount) note(`${owner.shortName} ${source}`);
+      if (marked && count !== element.lastCount) note(`${owner.name.split(" ")[0]} ${source}`);
       element.lastCount = count;
     }
   }

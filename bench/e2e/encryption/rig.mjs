@@ -56,13 +56,15 @@ export class Rig {
    * @param {string} name
    * @param {object} [options] of Deployment.enter
    * @param {[Function, ...unknown[]][]} [options.patches] functions of markers.mjs, with their arguments
+   * @param {() => Promise<void>} [options.ready] is awaited just before the click on Join
    * @returns {Promise<Person>}
    */
-  async enter(name, { patches = [], ...options } = {}) {
+  async enter(name, { patches = [], ready, ...options } = {}) {
     const { deployment, meeting } = this, tone = TONES[this.#entered++ % TONES.length];
     async function beforeJoin() {
       const person = deployment.ctx.people[name];
       for (const patch of [[useMarkers, tone], [watchMarkers, TONES], ...patches]) await person.do(5, ...patch);
+      await ready?.();
     }
     const participant = { name, browser: "chromium", client: "page", region: "paris", link: meeting.guest, beforeJoin };
     return Object.assign(await deployment.enter({ ...participant, ...options }), { tone });
@@ -103,7 +105,7 @@ export const identityOf = (person) => person.do(5, ({ session }) => session.rost
 /** @type {(person: Person) => Promise<import("../../../node/web/page/client/encryption/status.js").Status>} */
 export const keysOf = (person) => person.do(5, ({ session }) => session.report().keys);
 
-/** @type {(person: Person) => Promise<Record<string, {first: number, last: number}>>} */
+/** @type {(person: Person) => Promise<Record<string, {first: number, last: number, gap: number}>>} */
 export const perceivedBy = (person) => person.do(5, () => globalThis.perceived);
 
 /**
@@ -118,6 +120,36 @@ export function perceives(person, markers) {
     const perceived = await perceivedBy(person), missing = markers.filter((key) => !(perceived[key]?.last > since));
     return missing.length === 0 || { missing, keys: await keysOf(person) };
   });
+}
+
+/**
+ * Lets a newcomer join, and measures the time from their click until they hear a tone.
+ * @param {Rig} rig
+ * @param {string} name
+ * @param {number} tone
+ * @param {() => Promise<void>} [ready] as for Rig.enter
+ * @returns {Promise<{person: Person, ms: number}>}
+ */
+export async function timeToHear(rig, name, tone, ready) {
+  const clock = () => addEventListener("submit", () => { globalThis.clickedAt = Date.now(); }, true);
+  const person = await rig.enter(name, { region: "brest", patches: [[clock]], ready });
+  await perceives(person, [tone]);
+  return { person, ms: (await perceivedBy(person))[tone].first - await person.do(5, () => globalThis.clickedAt) };
+}
+
+/**
+ * Returns the longest time in ms for which a participant has not decoded a marker, during an action and until they
+ * decode it again.
+ * @param {Person} person
+ * @param {string | number} marker
+ * @param {() => Promise<unknown>} action
+ * @returns {Promise<number>}
+ */
+export async function longestSilence(person, marker, action) {
+  await person.do(5, (_, key) => { globalThis.perceived[key].gap = 0; }, marker);
+  await action();
+  await perceives(person, [marker]);
+  return (await perceivedBy(person))[marker].gap;
 }
 
 /** @type {(people: Person[]) => (string | number)[]} */

@@ -63,7 +63,7 @@ function hide({ session }, name) {
   const report = session.report.bind(session);
   session.report = () => {
     const room = report();
-    return { ...room, participants: new Map([...room.participants].filter(([, p]) => p.shortName !== name)) };
+    return { ...room, participants: new Map([...room.participants].filter(([, p]) => !p.name.startsWith(name))) };
   };
 }
 

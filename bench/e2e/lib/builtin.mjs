@@ -9,7 +9,7 @@ export function installClient() {
   const call = () => globalThis.maille?.call;
   const trackOf = (identity, source) => {
     const { participants } = call().state.room;
-    const participant = participants.get(identity) ?? [...participants.values()].find((p) => p.shortName === identity);
+    const participant = participants.get(identity) ?? [...participants.values()].find((p) => [p.shortName, p.name.split(" (")[0]].includes(identity));
     return participant?.tracks.find((track) => track.source === SOURCES[source]);
   };
   // A size outlasts the track's sid, which changes when its publisher rejoins.
