@@ -11,7 +11,8 @@ import (
 func TestRememberedNodesReplaceSeeds(t *testing.T) {
 	bubble(t, time.Millisecond, func(t *testing.T, c *cluster) {
 		c.start(3)
-		c.until("three members", time.Minute, func() bool { return c.sees(0, 0, 1, 2) })
+		// Start takes the view of whichever node answers first.
+		c.until("three members", time.Minute, func() bool { return c.sees(0, 0, 1, 2) && c.sees(1, 0, 1, 2) && c.sees(2, 0, 1, 2) })
 		cfg := c.config(3, c.host())
 		cfg.Seeds, cfg.Remembered = nil, c.nodes[0].Addrs()
 		g, err := Start(cfg)
