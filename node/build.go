@@ -60,6 +60,7 @@ import (
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
 	transcribepb "maille/proto/transcribe"
+	"maille/relay"
 	"maille/relay/fault"
 )
 
@@ -120,6 +121,7 @@ type builder struct {
 	leaving atomic.Bool // demotes warnings, because broken connections are expected during a shutdown
 	faults  *fault.Monitor
 	gate    overload.Gate
+	cadence relay.Cadence
 	parts   parts
 	err     error // the first error that add encountered
 
@@ -238,7 +240,7 @@ func (b *builder) buildCore() (err error) {
 	b.mesh, err = cluster.OpenMesh(cluster.MeshConfig{
 		Config: cfg, Identity: o.Identity, Net: o.Net, Version: Version(), Address: addresses[0], Faults: b.faults, Log: b.log,
 		Allow: admin.Allow, ServerOptions: b.tracer.ServerOptions(), DialOptions: export.DialOptions(), ClockOffset: o.ClockOffset,
-		RaftDisk: o.RaftDisk,
+		RaftDisk: o.RaftDisk, Cadence: &b.cadence,
 	})
 	if err != nil {
 		return err
@@ -272,7 +274,9 @@ func (b *builder) buildCore() (err error) {
 	}
 	b.keep(reports)
 
-	media, err := openMediaPorts(o, addresses, refused, b.faults, &b.gate, b.log)
+	media, err := openMediaPorts(o, addresses, rtc.Config{
+		Log: b.log, Refused: refused, Faults: b.faults, Overload: &b.gate, Cadence: &b.cadence, Shards: o.Shards,
+	})
 	if err != nil {
 		return err
 	}

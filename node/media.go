@@ -11,8 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/limits/overload"
-	"maille/node/limits/rejection"
 	"maille/node/rtc"
 	"maille/relay/fault"
 )
@@ -34,7 +32,8 @@ type mediaPorts struct {
 	wg         sync.WaitGroup
 }
 
-func openMediaPorts(o Options, advertised []netip.Addr, refused *rejection.Counts, faults *fault.Monitor, gate *overload.Gate, log *slog.Logger) (*mediaPorts, error) {
+// openMediaPorts adds the sockets and addresses to the engine's configuration.
+func openMediaPorts(o Options, advertised []netip.Addr, engine rtc.Config) (*mediaPorts, error) {
 	cfg := o.Config
 	addr := cfg.BindAddr
 	if cfg.Dev { // listen on all addresses, because some browsers gather no ICE candidates on loopback
@@ -50,11 +49,10 @@ func openMediaPorts(o Options, advertised []netip.Addr, refused *rejection.Count
 			return nil, errors.Join(err, udp.Close())
 		}
 	}
-	m := &mediaPorts{opts: o, log: log, faults: faults, advertised: advertised}
-	m.engine, err = rtc.NewEngine(rtc.Config{
-		UDP: udp, TCP: tcp, HostIPs: m.candidateIPs(), AllowLoopback: cfg.Dev || net.ParseIP(cfg.Bind).IsLoopback(),
-		Log: log, Refused: refused, Faults: faults, Overload: gate, Shards: o.Shards,
-	})
+	m := &mediaPorts{opts: o, log: engine.Log, faults: engine.Faults, advertised: advertised}
+	engine.UDP, engine.TCP, engine.HostIPs = udp, tcp, m.candidateIPs()
+	engine.AllowLoopback = cfg.Dev || net.ParseIP(cfg.Bind).IsLoopback()
+	m.engine, err = rtc.NewEngine(engine)
 	if err != nil {
 		_ = udp.Close() // NewEngine may have closed the sockets already
 		if tcp != nil {

@@ -23,6 +23,7 @@ import (
 	"maille/placement/consensus"
 	meshpb "maille/proto/mesh"
 	"maille/proto/meshrpc"
+	"maille/relay"
 	"maille/relay/fault"
 	"maille/relay/link"
 	"maille/relay/track"
@@ -49,6 +50,8 @@ type MeshConfig struct {
 	ClockOffset time.Duration
 	// RaftDisk is passed to consensus as Config.Disk.
 	RaftDisk func(op string) error
+	// Cadence is passed to the links.
+	Cadence *relay.Cadence
 }
 
 // RoomHost is the interface through which a Mesh accesses the rooms on its node.
@@ -180,7 +183,7 @@ func (m *Mesh) Start(keys GossipKeys) error {
 	links, err := link.Listen(link.Config{
 		Self: c.Name, Conn: socket, TLS: m.cfg.Identity, Handler: linkHandler{m}, Log: m.log, Faults: m.cfg.Faults,
 		ListenAnyPort: func() (net.PacketConn, error) { return m.cfg.Net.ListenPacket("udp", c.BindAddr(0)) },
-		Now:           m.cluster.Now, Rerouted: m.rerouted, Tunnel: m.mux.Serve,
+		Now:           m.cluster.Now, Rerouted: m.rerouted, Tunnel: m.mux.Serve, Cadence: m.cfg.Cadence,
 	})
 	if err != nil {
 		return errors.Join(err, socket.Close())

@@ -43,7 +43,8 @@ type Config struct {
 	Faults *fault.Monitor
 	// Overload says what the node sheds. It may be nil.
 	Overload *overload.Gate
-	// Shards and AllLoops are the fields of rtpio.Config.
+	// Cadence, Shards and AllLoops are the fields of rtpio.Config.
+	Cadence  *relay.Cadence
 	Shards   int
 	AllLoops bool
 }
@@ -90,7 +91,8 @@ func NewEngine(cfg Config) (*Engine, error) {
 		Now:  e.now, AllowLoopback: cfg.AllowLoopback, Refused: e.refused, Faults: e.faults,
 	})
 	e.media = rtpio.NewServer(rtpio.Config{
-		UDP: cfg.UDP, Now: e.now, Refused: e.refused, Faults: e.faults, Shards: cfg.Shards, AllLoops: cfg.AllLoops,
+		UDP: cfg.UDP, Now: e.now, Refused: e.refused, Faults: e.faults,
+		Cadence: cfg.Cadence, Shards: cfg.Shards, AllLoops: cfg.AllLoops,
 		Other: func(d *udp.Datagram) { e.ice.Take(d.B, pathOf(d)) },
 	})
 	if cfg.TCP != nil {

@@ -9,7 +9,8 @@
 // connections (lanes.go, spread.go), whose rate the link controls itself (package quicio).
 //
 // Send path:
-//   - outStream.Push (outstream.go) adds the packet to the session's queue (queue.go).
+//   - outStream.Push (outstream.go) adds the packet to the session's queue (queue.go). On a busy node, small video then
+//     waits for the node's relay.Cadence, or for other packets, because a wake-up costs more than several datagrams.
 //   - Session.bundle (bundler.go) packs queued packets into datagrams, at the rate that pacing.go allows.
 //   - lane.write (lane.go) passes them to QUIC.
 //
@@ -135,6 +136,8 @@ type Config struct {
 	Rerouted func(*Session)
 	// Tunnel takes over a connection that a peer has opened with Session.Tunnel. It may be nil, and must not block.
 	Tunnel func(net.Conn)
+	// Cadence says when to send small video. If it is nil, that is sent immediately.
+	Cadence *relay.Cadence
 	// Faults recovers the panics of sessions and of the Handler. It may be nil.
 	Faults *fault.Monitor
 }

@@ -61,7 +61,9 @@ type entry struct {
 // Video is scheduled by deficit round robin, first across rooms and then across the streams of a room. When the queue
 // is full, the oldest video is dropped.
 type queue struct {
-	ready chan struct{} // wakes the bundler
+	ready    chan struct{} // wakes the bundler
+	cadence  *relay.Cadence
+	follower relay.Follower
 	// allowLate is set while maxVideoWaitBusy applies instead of maxVideoWait.
 	allowLate atomic.Bool
 	sendRate  peakRate // packets
@@ -91,7 +93,7 @@ type roomQueue struct {
 	deficit int
 }
 
-func (q *queue) init() { q.ready = make(chan struct{}, 1) }
+func (q *queue) init() { q.ready, q.follower.Wake = make(chan struct{}, 1), q.wake }
 
 func (q *queue) wake() {
 	select {
@@ -103,11 +105,12 @@ func (q *queue) wake() {
 // push queues and retains a packet. It never blocks. If the queue is full, an older packet is dropped and counted.
 func (q *queue) push(e entry) {
 	e.p.Retain()
+	mayWait := !e.repair && !e.replayed && e.out.track.IsSmall(e.p)
 	dropped, why, wake := q.add(e)
 	if dropped.p != nil {
 		dropped.out.drop(dropped, why)
 	}
-	if wake {
+	if wake && !(mayWait && q.cadence.Await(&q.follower)) {
 		q.wake()
 	}
 }

@@ -32,6 +32,44 @@ func TestEndedStreamIsNotOverload(t *testing.T) {
 	}
 }
 
+func TestOnlySmallVideoWaitsForTheCadence(t *testing.T) {
+	s, outs := queueOf(relay.Video, relay.Audio)
+	defer s.queue.release()
+	s.queue.cadence = new(relay.Cadence)
+	woken := func() bool {
+		select {
+		case <-s.queue.ready:
+			return true
+		default:
+			return false
+		}
+	}
+	wakes := func(e entry, encoding uint8) bool {
+		e.p = fill(1, 100)
+		e.p.Encoding = encoding
+		s.queue.push(e)
+		e.p.Release()
+		return woken()
+	}
+	tile := entry{out: outs[0]}
+	if !wakes(tile, 0) {
+		t.Error("small video waits on an idle node")
+	}
+	s.queue.cadence.Beat(true)
+	if wakes(tile, 0) {
+		t.Error("small video does not wait on a busy node")
+	}
+	if s.queue.cadence.Beat(true); !woken() {
+		t.Error("the beat does not wake the bundler")
+	}
+	if !wakes(tile, 1) || !wakes(entry{out: outs[1]}, 0) {
+		t.Error("large video or audio waits")
+	}
+	if !wakes(entry{out: outs[0], repair: true}, 0) || !wakes(entry{out: outs[0], replayed: true}, 0) {
+		t.Error("a repair or a replay waits")
+	}
+}
+
 func TestFullQueueDropsOldestVideoFirst(t *testing.T) {
 	s, outs := queueOf(relay.Video, relay.Video, relay.Audio)
 	defer s.queue.release()

@@ -70,6 +70,7 @@ func newSession(e *Endpoint, peer string, id uint64, g peerConn, dialer bool) *S
 	s.ctx, s.cancel = context.WithCancelCause(e.ctx)
 	s.initUnits(e.cfg.Faults)
 	s.init()
+	s.queue.cadence = e.cfg.Cadence
 	s.liveness.lastReceived.Store(relay.Now())
 	s.lanes.control, s.lanes.limit = newLane(s, conn), int(min(max(g.lanes, 1), maxLanes))
 	s.sent.StartSmall()

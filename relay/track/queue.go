@@ -11,7 +11,7 @@ import (
 // the queue.
 type Queue interface {
 	// Add queues a delivery, or returns false if the queue is full. It must not block. The deliveries of a track must be
-	// run one at a time, in the order in which they were added.
+	// run one at a time, and those of an encoding in the order in which they were added.
 	Add(Delivery) bool
 }
 
@@ -25,6 +25,15 @@ type Delivery struct {
 
 // Kind returns whether the packet is audio or video.
 func (d Delivery) Kind() relay.Kind { return d.track.kind }
+
+// Track returns the packet's track.
+func (d Delivery) Track() *Track { return d.track }
+
+// Size returns the size of the packet's payload in bytes.
+func (d Delivery) Size() int { return len(d.p.Payload) }
+
+// IsSmall is Track.IsSmall for the packet.
+func (d Delivery) IsSmall() bool { return d.track.IsSmall(d.p) }
 
 // Since returns when the packet arrived at the node, or when it was replayed.
 func (d Delivery) Since() int64 { return d.since }

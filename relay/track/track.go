@@ -115,6 +115,12 @@ func (t *Track) Kind() relay.Kind { return t.kind }
 // Mime returns the MIME type of the track's codec.
 func (t *Track) Mime() string { return t.mime }
 
+// IsSmall reports whether p is from the lowest encoding of a video without SVC, which is what a grid of tiles shows. The
+// links of a busy node let such packets wait for its relay.Cadence.
+func (t *Track) IsSmall(p *relay.Packet) bool {
+	return t.kind == relay.Video && p.Encoding == 0 && !t.meter.layered.Load()
+}
+
 // Push takes ownership of the caller's reference to p, stores p for retransmission and delivers it to every sink that
 // receives its layer. Duplicates are dropped, but late packets that fill a gap are delivered. Push does not allocate.
 func (t *Track) Push(p *relay.Packet) {

@@ -12,17 +12,19 @@ const (
 	balanceInterval = int64(100 * time.Millisecond)
 	// More loops start when one is busy for more than growAbove of its time, which leaves room for keyframes. It takes
 	// two intervals in a row, because a single one may only contain a pause of the process. Loops are merged when each
-	// would have been busy for less than shrinkBelow during all of shrinkDelay. Every change can reorder a few packets,
-	// so it should be rare.
-	growAbove, shrinkBelow = 0.6, 0.3
-	shrinkDelay            = int64(30 * time.Second)
+	// would have been busy for less than shrinkBelow on average, during shrinkDelay. Peaks do not count, because a loop
+	// that waits for the CPU seems busy too, and further loops would only add to that wait. A change can reorder a few
+	// packets.
+	growAbove, shrinkBelow = 0.6, 0.4
+	shrinkDelay            = int64(5 * time.Second)
 )
 
 // scaler decides how many loops run the shards. The number is a divisor of the number of shards, so that each loop has
 // the same share. scaler does no I/O and reads no clock.
 type scaler struct {
 	shards, active int
-	neededAt       int64   // when fewer loops would last have been too busy
+	since          int64   // start of the time over which the utilisation is averaged
+	sum, count     float64 // of the utilisations since then
 	last           float64 // the previous utilisation, or 0 after a change
 }
 
@@ -36,13 +38,15 @@ func (s *scaler) update(busiest float64, now int64) int {
 		fewer--
 	}
 	sustained, merged := min(busiest, s.last), float64(s.active)/float64(fewer)
-	switch s.last = busiest; {
+	s.last, s.sum, s.count = busiest, s.sum+busiest, s.count+1
+	switch {
 	case sustained > growAbove:
-		s.active, s.neededAt, s.last = more, now, 0
-	case sustained*merged >= shrinkBelow:
-		s.neededAt = now
-	case now-s.neededAt >= shrinkDelay && busiest*merged < shrinkBelow:
-		s.active, s.neededAt = fewer, now
+		*s = scaler{shards: s.shards, active: more, since: now}
+	case now-s.since < shrinkDelay:
+	case max(s.sum/s.count, busiest)*merged < shrinkBelow:
+		*s = scaler{shards: s.shards, active: fewer, since: now, last: busiest}
+	default:
+		s.since, s.sum, s.count = now, 0, 0
 	}
 	return s.active
 }

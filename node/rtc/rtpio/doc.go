@@ -4,7 +4,8 @@
 // The clients are divided into one shard per core, by a hash of their address. A loop reads, forwards, encrypts, sends
 // and runs the timed jobs for the clients of its shards. One pass over that work is called a turn. Packets that a turn
 // sends are encrypted into one buffer per client and written together, because a system call costs more than encrypting
-// a packet. An idle loop starts a turn for each packet, and a busy one on a tick (pace.go).
+// a packet. An idle loop starts a turn for each packet, and a busy one on a tick (pace.go). Every second tick is a beat
+// of the relay.Cadence, on which the links send small video.
 //
 // Waking a thread costs more than forwarding a packet, so only as many loops run as the load needs (balance.go). The
 // kernel steers each client's datagrams to the socket of its loop (udp.Port). A track passes each packet once to every

@@ -27,6 +27,9 @@ type loop struct {
 
 func (l *loop) run() {
 	s, buffer := l.server, make([]udp.Datagram, readBatchSize)
+	if l.index == 0 {
+		defer s.cadence.Beat(false)
+	}
 	for behind := false; ; {
 		if !behind && l.wait() != nil {
 			return
@@ -36,6 +39,9 @@ func (l *loop) run() {
 		in, err := l.read(buffer, start)
 		if err != nil {
 			return
+		}
+		if l.index == 0 && l.pace.isBeat(start) { // before the forwarding, so that another core can serve the links meanwhile
+			s.cadence.Beat(l.pace.ticking)
 		}
 		hurry := in.more && !in.flooded() // audio is waiting in the socket
 		active, packets, oldest := int(s.active.Load()), in.count, int64(Never)
@@ -54,7 +60,10 @@ func (l *loop) run() {
 		l.lag.turn(min(due, start), end, in.wait(oldest, end))
 		l.lag.working.Store(behind)
 		l.busy.Add(end - start)
-		l.pace.turn(start, packets, active)
+		ticked := l.pace.ticking
+		if l.pace.turn(start, packets, active); ticked && !l.pace.ticking && l.index == 0 {
+			s.cadence.Beat(false) // there may be no further turn
+		}
 		s.balance(end)
 	}
 }
@@ -77,28 +86,32 @@ func (l *loop) read(buffer []udp.Datagram, now int64) (intake, error) {
 	return in, nil
 }
 
-// wait waits until the next turn is due.
+// wait waits until the next turn is due. On a tick, timed jobs wait for it too.
 func (l *loop) wait() error {
-	s, until, ticking := l.server, int64(Never), l.pace.ticking
-	if ticking {
-		until = l.pace.next
-	} else {
-		l.asleep.Store(true) // before looking for work, so that work added afterwards wakes the loop
-		defer l.asleep.Store(false)
+	s := l.server
+	if l.pace.ticking {
+		return l.waitUntil(l.pace.next, false)
 	}
-	active := int(s.active.Load())
+	l.asleep.Store(true) // before looking for work, so that work added afterwards wakes the loop
+	defer l.asleep.Store(false)
+	until, active := int64(Never), int(s.active.Load())
 	for i := l.index; l.index < active && i < len(s.shards); i += active {
 		if s.shards[i].running.Load() {
 			continue // its previous loop notifies this one when it has finished
 		}
-		if until = min(until, s.shards[i].timers.next.Load()); !ticking && s.shards[i].pending() {
+		if s.shards[i].pending() {
 			return nil
 		}
+		until = min(until, s.shards[i].timers.next.Load())
 	}
-	if until <= s.now() {
+	return l.waitUntil(until, true)
+}
+
+func (l *loop) waitUntil(until int64, arrivals bool) error {
+	if until <= l.server.now() {
 		return nil
 	}
-	return l.queue.Wait(until, !ticking)
+	return l.queue.Wait(until, arrivals)
 }
 
 // notify wakes the loop, unless it is running or will run at its next tick anyway.

@@ -41,12 +41,27 @@ func TestScaler(t *testing.T) {
 		if n := after(shrinkDelay-balanceInterval, 0); n != shards {
 			t.Errorf("%d shards: a short pause leaves %d loops", shards, n)
 		}
-		if n := after(8*shrinkDelay, .4); n < min(shards, 2) || n > 3 && n != 7 {
-			t.Errorf("%d shards: 0.4 cores of work leave %d loops", shards, n)
+		if n := after(8*shrinkDelay, .5); n < min(shards, 2) || n > 3 && n != 7 {
+			t.Errorf("%d shards: 0.5 cores of work leave %d loops", shards, n)
 		}
 		if n := after(2*shrinkDelay, .1); n != 1 {
 			t.Errorf("%d shards: 0.1 cores of work leave %d loops", shards, n)
 		}
+	}
+}
+
+// On a machine that is short of CPU time, a loop seems busy for a few intervals every now and then.
+func TestPausesDoNotKeepLoopsApart(t *testing.T) {
+	s := scaler{shards: 2, active: 2}
+	for i := range 2 * shrinkDelay / balanceInterval {
+		busiest := .1
+		if i%20 == 3 || i%20 == 4 {
+			busiest = .5
+		}
+		s.update(busiest, i*balanceInterval)
+	}
+	if s.active != 1 {
+		t.Errorf("a quarter of a core of work has %d loops", s.active)
 	}
 }
 
@@ -83,11 +98,12 @@ type audience struct {
 	viewers []*viewer
 	pushed  sync.Map
 	next    uint16
+	cadence relay.Cadence
 }
 
 func newAudience(t *testing.T) *audience {
 	a := &audience{track: track.New("TR_x", relay.Audio, "audio/opus")}
-	a.server = NewServer(Config{UDP: &wire{done: make(chan struct{})}, Now: relay.Now, Shards: 8})
+	a.server = NewServer(Config{UDP: &wire{done: make(chan struct{})}, Now: relay.Now, Shards: 8, Cadence: &a.cadence})
 	for i := range uint16(40) {
 		v := &viewer{client: a.server.NewClient(nil, nil, 0), pushed: &a.pushed, writes: make(map[int64]bool)}
 		if err := v.client.SetKeys(srtp.AEADAES128GCM, make([]byte, srtp.AEADAES128GCM.KeyMaterial()), true); err != nil {
@@ -137,6 +153,37 @@ func TestLoopTicksOnlyWhileBusy(t *testing.T) {
 		a.play(50 * time.Millisecond)
 		if longest, _ := a.play(50 * time.Millisecond); longest != 0 {
 			t.Errorf("after the load had dropped, a packet was held for %v", longest)
+		}
+	})
+}
+
+// A link that waits for the cadence has no timer of its own.
+func TestNoFollowerIsLeftWaiting(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, woken := newAudience(t), make(chan struct{}, 1)
+		link := &relay.Follower{Wake: func() { woken <- struct{}{} }}
+		a.play(time.Millisecond)
+		waits := 0
+		for start := time.Now(); a.cadence.Await(link); start, waits = time.Now(), waits+1 {
+			if <-woken; time.Since(start) > time.Duration(2*tick) {
+				t.Fatalf("a link has waited for %v", time.Since(start))
+			}
+		}
+		if waits == 0 {
+			t.Error("a busy loop keeps no cadence")
+		}
+	})
+}
+
+func TestTimedJobsDoNotAddTurnsToTheTick(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newAudience(t)
+		job := a.viewers[0].client.NewJob(Soon, func(now int64) int64 { return now + 1 })
+		job.RunAt(relay.Now())
+		defer job.End()
+		a.play(time.Millisecond)
+		if _, writes := a.play(time.Millisecond); writes > 130 {
+			t.Errorf("half a second had %d turns", writes)
 		}
 	})
 }

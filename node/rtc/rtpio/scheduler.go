@@ -12,7 +12,7 @@ import (
 
 // A job's run time is rounded up to a multiple of one of these intervals (its grid), in nanoseconds since the server
 // started. The jobs of many clients therefore run together: waking the process for each one would cost more than the
-// jobs themselves.
+// jobs themselves. A loop that ticks runs them with its next tick.
 const (
 	Soon    = int64(5 * time.Millisecond) // for queued packets
 	Regular = int64(50 * time.Millisecond)

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 
 	"maille/node/limits/rejection"
+	"maille/relay"
 	"maille/relay/fault"
 	"maille/relay/udp"
 )
@@ -29,6 +30,8 @@ type Config struct {
 	Refused *rejection.Counts
 	// Faults recovers panics in socket writes, which belong to no single client. It may be nil.
 	Faults *fault.Monitor
+	// Cadence gets the beats of the first loop. It may be nil.
+	Cadence *relay.Cadence
 	// Shards is the number of shards. The default is one per core.
 	Shards int
 	// AllLoops gives each shard a loop of its own at any load, to measure how evenly the work is spread.
@@ -46,6 +49,7 @@ type Server struct {
 	refused *rejection.Counts
 	writes  *fault.Unit // a panic loses one batch
 	port    *udp.Port
+	cadence *relay.Cadence
 	other   func(d *udp.Datagram)
 	relayed relayedPaths
 	// wildcard is set if the sockets are bound to the unspecified address. A reply must then be sent from the address
@@ -66,7 +70,7 @@ func NewServer(cfg Config) *Server {
 	n := min(cmp.Or(cfg.Shards, runtime.GOMAXPROCS(0)), maxShards)
 	s := &Server{
 		now: cfg.Now, started: cfg.Now(), refused: cfg.Refused, port: udp.NewPort(cfg.UDP, n, cfg.Now),
-		other: cfg.Other, writes: cfg.Faults.Unit(fault.Service, nil, "loop", "media sender"),
+		cadence: cfg.Cadence, other: cfg.Other, writes: cfg.Faults.Unit(fault.Service, nil, "loop", "media sender"),
 	}
 	if a, ok := s.port.LocalAddr().(*net.UDPAddr); ok {
 		s.wildcard = a.IP.IsUnspecified() || len(a.IP) == 0

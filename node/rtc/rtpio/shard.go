@@ -21,6 +21,7 @@ type shard struct {
 	sender  sender
 	timers  timers
 	batch   []track.Delivery // guarded by running
+	tiles   tiles            // guarded by running
 	video   backlog
 
 	queued     atomic.Bool // deliveries is not empty
@@ -69,18 +70,7 @@ func (s *shard) run(now int64, hurry bool) (sent int, oldest int64) {
 	defer s.running.Store(false)
 	s.timers.run(now)
 	if s.queued.Load() {
-		s.mu.Lock()
-		s.batch, s.deliveries = s.deliveries, s.batch[:0]
-		s.queued.Store(false)
-		s.mu.Unlock()
-		for _, d := range s.batch {
-			if d.Kind() == relay.Video {
-				s.video.queue.Push(d)
-			} else {
-				d.Run()
-			}
-		}
-		clear(s.batch)
+		s.dispatch()
 	}
 	clock := s.sender.server.now
 	for start, used, quota := clock(), 0, minQuota; quota > 0; quota = nextQuota(used, clock()-start) {
@@ -90,6 +80,30 @@ func (s *shard) run(now int64, hurry bool) (sent int, oldest int64) {
 		}
 	}
 	return int(s.sender.sent.Swap(0)), s.video.oldest()
+}
+
+// dispatch forwards the audio that has been added, and moves the video to the backlog.
+func (s *shard) dispatch() {
+	s.mu.Lock()
+	s.batch, s.deliveries = s.deliveries, s.batch[:0]
+	s.queued.Store(false)
+	s.mu.Unlock()
+	large := s.batch[:0]
+	for _, d := range s.batch {
+		switch {
+		case d.Kind() == relay.Audio:
+			d.Run()
+		case d.IsSmall():
+			s.tiles.add(d)
+		default:
+			large = append(large, d)
+		}
+	}
+	s.tiles.moveTo(&s.video) // first, because a track's packets are small until it turns out to use SVC
+	for _, d := range large {
+		s.video.queue.Push(d)
+	}
+	clear(s.batch)
 }
 
 // clientAt returns the client that sends from an address, or nil.
