@@ -82,6 +82,7 @@ func New(cfg Config) *Service {
 	handler := cfg.Tracer.Handler("join", s.sockets)
 	cfg.HTTP.Handle("/rtc", handler)
 	cfg.HTTP.Handle("/rtc/", handler)
+	cfg.HTTP.Handle("/rtc/prepare", s.sockets.Prepared(handler))
 	meshrpc.RegisterSignalServer(cfg.Mesh, &proxyServer{joins: s})
 	return s
 }

@@ -29,11 +29,10 @@ type Options struct {
 	Libwebrtc bool
 	// OffersOnRequest lets an Uplink ask its client for an offer, as a Duplex can.
 	OffersOnRequest bool
-	// EagerHandshake makes the node the DTLS client when it answers, and sends the ClientHello right after the first
+	// EagerHandshake makes the node the DTLS client, and sends the ClientHello right after the first
 	// connectivity check. The client is then connected a round trip earlier. It must accept a ClientHello before it has
 	// nominated a path, also a fragmented one, select the node's first key exchange group if it can, and support SRTP with
-	// AES-GCM. When it moves to another node, it must be able to change its DTLS role, and keep its certificate; see
-	// transport.anticipate.
+	// AES-GCM. When it moves to another node, it must be able to change its DTLS role, and keep its certificate.
 	EagerHandshake bool
 	// StrictUsername ignores connectivity checks from an ICE restart that was not offered to this node. Chromium sends
 	// them to its former node until it has the next one's answer. If they succeed, livekit-client 2.26.3 ends its resume

@@ -109,7 +109,7 @@ func (t *transport) apply(remote sdp.Transport, offer bool) {
 // agree chooses the DTLS role (RFC 8842 section 5). Given the choice, the node is the server, because the server
 // selects the key exchange group and the SRTP profile, and browsers would select the more expensive profile.
 func agree(remote sdp.Transport, offer bool, o Options) *agreement {
-	eager := offer && remote.Setup == sdp.ActPass && o.EagerHandshake
+	eager := o.EagerHandshake && (offer && remote.Setup == sdp.ActPass || !offer && remote.Setup == sdp.Passive)
 	return &agreement{fingerprint: remote.Fingerprint, eager: eager, client: eager || remote.Setup == sdp.Passive || offer && remote.Setup == ""}
 }
 
@@ -136,6 +136,8 @@ func (t *transport) describe(sections []*sdp.Section, offer bool) *sdp.Descripti
 		if local.Setup = sdp.Passive; t.agreed.client {
 			local.Setup = sdp.Active
 		}
+	} else if o := &t.peer.options; o.EagerHandshake && !o.Resumed && !t.negotiated() {
+		local.Setup = sdp.Active // an answerer must accept that, although RFC 8842 has offers say actpass
 	}
 	hosts := sdp.Hosts{IPs: *e.hosts.Load()}
 	if !t.peer.options.TCPOnly {

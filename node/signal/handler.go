@@ -48,7 +48,10 @@ type Config struct {
 
 // Handler serves /rtc, /rtc/validate, /rtc/v1 and /rtc/v1/validate.
 type Handler struct {
-	cfg Config
+	cfg      Config
+	prepared chan struct{}   // holds a value for each prepared socket that is waiting
+	ctx      context.Context // canceled by Close
+	cancel   context.CancelFunc
 
 	mu      sync.Mutex // guards the fields below
 	closed  bool
@@ -67,7 +70,12 @@ func New(cfg Config) *Handler {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	return &Handler{cfg: cfg, sockets: make(map[*socket]struct{}), idle: make(chan struct{})}
+	h := &Handler{
+		cfg: cfg, prepared: make(chan struct{}, cfg.MaxSessions/preparedShare),
+		sockets: make(map[*socket]struct{}), idle: make(chan struct{}),
+	}
+	h.ctx, h.cancel = context.WithCancel(context.Background())
+	return h
 }
 
 func (h *Handler) Sessions() int {
@@ -90,6 +98,7 @@ func (h *Handler) AwaitResumes(ctx context.Context) {
 // Close rejects new clients, closes every socket with CloseGoingAway and waits for the sessions to end.
 // http.Server.Close does not close hijacked connections, so call both.
 func (h *Handler) Close() error {
+	h.cancel()
 	h.mu.Lock()
 	if !h.closed {
 		h.closed = true
@@ -260,7 +269,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, j *Join) {
 	}
 	answered := h.firstAnswer(r.Context(), j, start)
 	defer answered(nil)
-	ws, err := Accept(w, r, h.cfg.Faults, fault.Session)
+	ws, err := h.accept(w, r)
 	if err != nil {
 		// The host has already created a session. Run it on a closed socket so that it cleans up.
 		ctx, cancel := context.WithCancel(context.Background())

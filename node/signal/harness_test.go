@@ -119,7 +119,10 @@ func bubble(t *testing.T, cfg Config, f func(b *testServer)) {
 		cfg.Verifier = &auth.Verifier{Keys: map[string]string{key: secret}}
 		cfg.Faults = fault.NewMonitor(slog.New(slog.DiscardHandler))
 		b := &testServer{T: t, h: New(cfg), pipes: &pipes{conns: make(chan net.Conn), done: make(chan struct{})}}
-		server := &http.Server{Handler: b.h}
+		mux := http.NewServeMux()
+		mux.Handle("/", b.h)
+		mux.Handle("/rtc/prepare", b.h.Prepared(b.h))
+		server := &http.Server{Handler: mux}
 		go func() { _ = server.Serve(b.pipes) }()
 		defer server.Close()
 		defer b.h.Close()

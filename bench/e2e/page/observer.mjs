@@ -34,10 +34,18 @@ export function observe(prefix) {
   const answered = new Set();
   onConstruct("WebSocket", (socket) => {
     const url = new URL(socket.url);
-    if (!/\/rtc(\/v\d+)?$/.test(url.pathname)) return;
-    const identity = identityOf(url.searchParams.get("access_token"));
-    if (answered.has(identity)) report("reconnects", `unrequested reconnect of ${identity} to ${url.host}`);
-    socket.addEventListener("message", () => answered.add(identity), { once: true });
+    function joins(query) {
+      const identity = identityOf(new URLSearchParams(query).get("access_token"));
+      if (answered.has(identity)) report("reconnects", `unrequested reconnect of ${identity} to ${url.host}`);
+      socket.addEventListener("message", ({ data }) => data !== "" && answered.add(identity));
+    }
+    if (/\/rtc(\/v\d+)?$/.test(url.pathname)) joins(url.search);
+    if (url.pathname !== "/rtc/prepare") return;
+    socket.send = (query) => {
+      delete socket.send;
+      joins(query);
+      socket.send(query);
+    };
   });
 
   /** Returns the payload bytes of each candidate pair that uses ICE-TCP, or TURN over TCP or TLS. */

@@ -5,14 +5,14 @@
 const connections = [];
 const frames = [];
 const relayAddress = new URLSearchParams(location.search).get("relay") ?? "127.0.0.1";
-const receivers = {};
+const receivers = {}, ports = {};
 let room;
 
 /** Returns the candidate with the relay's address, or null for one that the relay cannot carry. */
 async function relayed(candidate) {
   const fields = candidate.split(" ");
   if (fields[2]?.toLowerCase() !== "udp") return null;
-  fields.splice(4, 2, relayAddress, await relayPort(fields[4], Number(fields[5])));
+  fields.splice(4, 2, relayAddress, await (ports[`${fields[4]} ${fields[5]}`] ??= relayPort(fields[4], Number(fields[5]))));
   return fields.join(" ");
 }
 
@@ -85,7 +85,35 @@ function drawCamera({ width, height, frameRate }) {
 
 const statsTypes = ["inbound-rtp", "outbound-rtp", "remote-inbound-rtp"];
 
+/** Resolves with the time at which the tab has both played audio and shown a video frame of another participant. */
+function firstMedia() {
+  const tracks = () => connections.filter((c) => c.signalingState !== "closed").flatMap((c) => c.getReceivers());
+  const heard = () => tracks().some((receiver) => receiver.track.kind === "audio" && receiver.getSynchronizationSources().length);
+  const seen = () => [...document.querySelectorAll("video")].some(({ videoWidth, srcObject }) =>
+    videoWidth && tracks().some(({ track }) => srcObject?.getTracks().includes(track)));
+  return new Promise((resolve) => {
+    const timer = setInterval(() => {
+      if (!heard() || !seen()) return;
+      clearInterval(timer);
+      resolve(performance.now());
+    }, 5);
+  });
+}
+
 window.participant = {
+  /** Returns the milliseconds until Room.connect returns, and until there is audio and video. */
+  async timeJoin(url, token, options) {
+    const start = performance.now(), media = firstMedia();
+    return { connect: await this.join(url, token, options), media: await media - start };
+  },
+
+  /** The same for a click on Join in the built-in page's lobby. */
+  async timeClick() {
+    const start = performance.now(), media = firstMedia();
+    document.getElementById("go").click();
+    return { media: await media - start };
+  },
+
   /** Returns the duration of Room.connect in milliseconds. */
   async join(url, token, options) {
     room = new LivekitClient.Room({ dynacast: true, ...options });

@@ -152,6 +152,7 @@ export class Call extends CallStore {
       case "focus": return focus(...effect.ids);
       case "fullScreen": return setFullScreen(effect.on);
       case "watch":
+        if (!this.state.entered) return session.watch(this.state.stage.sizes);
         this.#watchTimer ||= setTimeout(() => {
           this.#watchTimer = 0;
           session.watch(this.state.stage.sizes);

@@ -2,6 +2,7 @@
 // The way into a call. Every entry module, app.js or that of a feature, creates one Lobby, which starts the calls.
 import { memory } from "./browser/storage.js";
 import { Call } from "./call.js";
+import { Preparation } from "./client/preparation.js";
 import { order } from "./client/regions.js";
 import { failure, t } from "./i18n.js";
 import { isOpenInTab } from "./media/audiotab.js";
@@ -11,7 +12,7 @@ import { playCue } from "./media/cues.js";
 import { UNNAMED, chooseCompanion } from "./state/companion.js";
 import { chosenRegion, editFields, initialLobby, measureRegions, showForm, submitForm } from "./state/lobby.js";
 import { loadPreferences, storePreferences } from "./state/preferences.js";
-import { Store } from "./state/store.js";
+import { Store, observeStores } from "./state/store.js";
 import { callView } from "./ui/call/screen.js";
 import { lobbyView } from "./ui/lobby.js";
 import { draw, focus, mount } from "./ui/render.js";
@@ -56,6 +57,7 @@ export class Lobby extends Store {
   /** @type {Call | undefined} */
   call;
   #extension;
+  #preparation = new Preparation();
 
   /**
    * The form stays hidden until show is called.
@@ -73,6 +75,8 @@ export class Lobby extends Store {
       notice: (key, label) => this.set({ deviceNotice: t(key, { label }) }),
     });
     addEventListener("focus", () => this.#checkTabs());
+    observeStores(() => this.#prepare());
+    document.addEventListener("visibilitychange", () => this.#prepare());
     /** Resolves when every region has been probed. */
     this.measured = measureRegions(this);
     mount(/** @type {HTMLElement} */ (document.getElementById("call")), () =>
@@ -162,6 +166,12 @@ export class Lobby extends Store {
     return { bases: order(url, location.origin, nodes), regions: nodes, region };
   }
 
+  /** Keeps a socket open to the node that a click on Join would use, while the user can see the form. */
+  #prepare() {
+    const wanted = this.state.shown && !this.call && !document.hidden && chosenRegion(this.state)?.rtt;
+    this.#preparation.follow(wanted ? this.nodes().bases[0] : "");
+  }
+
   /** Joins, unless a field is missing. */
   async submit() {
     this.update(submitForm);
@@ -187,7 +197,7 @@ export class Lobby extends Store {
   #start(room, admission) {
     this.call?.leave();
     // The user can change the region while they wait to be admitted.
-    const extension = this.#extension, nodes = this.nodes();
+    const extension = this.#extension, nodes = { ...this.nodes(), prepared: this.#preparation.take(admission.token) };
     const call = this.call = new Call({ room, admission, nodes, extension, controller: this.controller });
     call.subscribe(({ entered }, before) => entered && !before.entered && this.set({ shown: false }));
     call.join(admission.renew, (why) => {

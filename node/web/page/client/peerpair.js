@@ -34,15 +34,14 @@ export class PeerPair {
 
   /**
    * @param {ICEServer[]} iceServers
-   * @param {number} setupTime in ms, which the signalling connection has taken
    * @param {Handlers} on
    * @param {import("./encryption/encryption.js").Encryption} [encryption]
    */
-  constructor(iceServers, setupTime, on, encryption) {
+  constructor(iceServers, on, encryption) {
     const options = encryption ? ENCRYPTED : {};
     this.#on = on;
     const follow = (/** @type {RTCPeerConnectionState} */ state) => this.#follow(state);
-    this.publisher = new Publisher(iceServers, on.send, follow, setupTime, options);
+    this.publisher = new Publisher(iceServers, on.send, follow, options);
     this.subscriber = new Subscriber(iceServers, on.send, follow, on.tracks, on.data, options);
     if (encryption) this.#encrypt(encryption);
     this.publisher.reliable.onopen = on.writable;
@@ -149,9 +148,14 @@ export class PeerPair {
     };
   }
 
+  /** @param {ICEServer[]} iceServers */
+  configure(iceServers) {
+    for (const peer of [this.publisher, this.subscriber]) peer.configure(iceServers);
+  }
+
   /** @param {ICEServer[]} iceServers of the node that resumes the session */
   restart(iceServers) {
-    for (const peer of [this.publisher, this.subscriber]) peer.configure(iceServers);
+    this.configure(iceServers);
     this.publisher.negotiate(true);
   }
 

@@ -50,13 +50,29 @@ function servers(list) {
 }
 
 export class Publisher extends Peer {
-  constructor(iceServers, send, onState, setupMs, options) {
+  constructor(iceServers, send, onState, options) {
     super(iceServers, Target.PUBLISHER, send, onState, options);
-    this.setupMs = setupMs;
+    this.setupMs = 0;
     this.id = 0;
     this.reliable = this.pc.createDataChannel("_reliable", { ordered: true });
     this.lossy = this.pc.createDataChannel("_lossy", { ordered: false, maxRetransmits: 0 });
     for (const c of [this.reliable, this.lossy]) c.binaryType = "arraybuffer";
+  }
+
+  // propose resolves with the first offer as a request, which can then travel with the join. The offer only takes
+  // effect with begin, because gathering needs the node's ICE servers.
+  propose() {
+    return this.step(async () => {
+      this.proposal = { type: "offer", sdp: localOffer((await this.pc.createOffer()).sdp) };
+      this.asked = true;
+      return { offer: { ...this.proposal, id: ++this.id } };
+    });
+  }
+
+  // setupMs is how long signalling took to connect.
+  begin(setupMs) {
+    this.setupMs = setupMs;
+    this.step(() => this.proposal && this.pc.setLocalDescription(this.proposal));
   }
 
   // negotiate sends an offer. Without an answer to the last one it waits, except for an ICE

@@ -1,6 +1,7 @@
 // @ts-check
 // One participant's stay in a room: it makes each attempt to join or resume that its owner asks for, and handles the
 // node's messages. It knows nothing of the page, so the load probe and the connection test use it alone.
+import { platform } from "../browser/platform.js";
 import { DataLine } from "./data.js";
 import { DecoderWatch } from "./decoders.js";
 import { NODE_FAILURES } from "./failures.js";
@@ -19,6 +20,7 @@ import { Watchdog } from "./watchdog.js";
 
 /** @import { DataPacket, DataPacketInit, JoinResponse, SignalRequestInit, SignalResponse } from "./messages.js" */
 /** @import { Participant, Quality } from "./participant.js" */
+/** @import { Prepared } from "./preparation.js" */
 
 /**
  * A report on the session. It is never changed afterwards.
@@ -95,6 +97,8 @@ export class Session {
   /** @type {Watchdog | undefined} */
   #watchdog;
   #region;
+  /** Until the first join. */
+  #prepared;
   #outbox;
   #decoders;
 
@@ -106,8 +110,10 @@ export class Session {
    * @param {string} [options.region]
    * @param {Partial<Handlers>} [options.on]
    * @param {import("./encryption/encryption.js").Encryption} [options.encryption] the session closes it
+   * @param {Prepared} [options.prepared] a socket to the first of the nodes
    */
-  constructor({ bases, regions, token, region = "", on, encryption }) {
+  constructor({ bases, regions, token, region = "", on, encryption, prepared }) {
+    this.#prepared = prepared;
     this.bases = bases;
     this.regions = regions;
     this.token = token;
@@ -307,8 +313,11 @@ export class Session {
     else this.socket?.end();
   }
 
-  /** @param {string} [sid] of the session to resume */
-  async #open(sid) {
+  /**
+   * @param {string} [sid] of the session to resume
+   * @param {{prepared?: Prepared, request?: Promise<unknown>}} [head] see Socket.open
+   */
+  async #open(sid, head) {
     if (this.#witness) this.bases = [...new Set([this.#witness, ...this.bases.slice(1), this.bases[0]])];
     this.#witness = "";
     const { base, attempt } = this.opening = {
@@ -318,7 +327,7 @@ export class Session {
     const socket = await Socket.open(base, query(this.token, this.#region, sid), {
       message: (/** @type {SignalResponse} */ message) => this.socket === socket && this.#receive(message),
       close: () => this.socket === socket && this.#lost(),
-    }, attempt.signal).finally(() => { this.opening = null; });
+    }, attempt.signal, head).finally(() => { this.opening = null; });
     if (this.ended) {
       socket.close();
       throw new Refused("left", String(Reason.CLIENT_INITIATED));
@@ -341,7 +350,11 @@ export class Session {
   }
 
   async #join() {
-    const start = performance.now(), socket = await this.#open();
+    const start = performance.now(), prepared = this.#prepared;
+    this.#prepared = undefined;
+    // Like livekit-client, this does not rely on Firefox to take ICE servers after an offer.
+    const early = this.#peers = prepared && !platform.firefox ? this.#createPeers([]) : null;
+    const socket = await this.#open(undefined, { prepared, request: early?.publisher.propose() });
     const { join, leave } = /** @type {SignalResponse} */ (socket.first);
     if (!join && leave?.action === Action.DISCONNECT) throw new Refused("left", String(leave.reason));
     if (!join?.participant) throw new Refused(leave ? "busy" : "node");
@@ -366,9 +379,20 @@ export class Session {
     this.#joining = true;
     this.#informEncryption();
     this.on.changed(); // lets the owner apply the permissions before anything is published, and decline the audio
-    this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
+    this.send(...this.subscriptions.hear(this.roster.remoteTracks(), true));
 
-    const peers = this.#peers = new PeerPair(join.iceServers, performance.now() - start, {
+    early?.configure(join.iceServers);
+    const peers = this.#peers = early ?? this.#createPeers(join.iceServers);
+    peers.publisher.begin(prepared?.setupTime ?? performance.now() - start);
+    this.data.attach(peers.publisher.reliable);
+    this.publications.attach(peers.publisher, join.enabledPublishCodecs.map(({ mime }) => mime));
+    socket.keepAlive(join.pingInterval, join.pingTimeout);
+    await peers.connected();
+  }
+
+  /** @param {import("./messages.js").ICEServer[]} iceServers */
+  #createPeers(iceServers) {
+    return new PeerPair(iceServers, {
       send: (request) => this.send(request),
       data: (bytes, reliable) => this.data.receive(bytes, reliable),
       writable: () => this.#flush(),
@@ -379,10 +403,6 @@ export class Session {
         this.on.changed();
       },
     }, this.encryption);
-    this.data.attach(peers.publisher.reliable);
-    this.publications.attach(peers.publisher, join.enabledPublishCodecs.map(({ mime }) => mime));
-    socket.keepAlive(join.pingInterval, join.pingTimeout);
-    await peers.connected();
   }
 
   /**
@@ -523,6 +543,7 @@ export class Session {
   close(left) {
     if (left) this.send(LEAVE);
     this.ended = true;
+    this.#prepared?.ws.close();
     this.stats.stop();
     this.#decoders.stop();
     this.#watchdog?.stop();

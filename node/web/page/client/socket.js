@@ -3,6 +3,8 @@ import { encodeRequest, decodeResponse } from "./messages.js";
 import { PingTimeout } from "./pingtimeout.js";
 
 const OPEN_TIMEOUT = 12000, FIRST_TIMEOUT = 5000;
+// In ms beyond a handshake's time. A prepared socket may have died unnoticed, as when the network has changed.
+const ACKNOWLEDGE_TIMEOUT = 500;
 const PROTOCOL = 16; // the signal protocol version the page speaks
 
 // Refused is a failed join. Its kind selects the text to show, and text is the one of the node.
@@ -33,18 +35,25 @@ export function query(token, region, resume) {
 export class Socket {
   // open resolves with a socket whose first message has arrived, at socket.first; all
   // messages after it go to on.message, and on.close is called once when it ends. signal abandons the attempt.
-  static async open(base, q, on, signal) {
-    const url = new URL("/rtc", base);
+  // head.prepared is a socket from the lobby to try first, and head.request the promise of a request to send early.
+  static async open(base, q, on, signal, head = {}) {
+    const url = new URL("/rtc", base), { prepared, request } = head;
     const ws = new URL(url);
     ws.protocol = url.protocol.replace("http", "ws");
     ws.search = q;
-    const socket = new Socket(new WebSocket(ws), on);
+    const socket = new Socket(prepared?.ws ?? new WebSocket(ws), on);
     signal.onabort = () => socket.end();
+    if (prepared) {
+      prepared.ws.send(String(q));
+      setTimeout(() => socket.acknowledged || socket.end(), ACKNOWLEDGE_TIMEOUT + prepared.setupTime);
+    }
+    (prepared ? Promise.resolve() : socket.ready).then(() => request).then((early) => early && socket.send(early), () => {});
     try {
       await socket.ready;
       return socket;
     } catch (err) {
       socket.close();
+      if (prepared && !socket.acknowledged && !signal.aborted) return Socket.open(base, q, on, signal, { request });
       throw err instanceof Refused ? err : signal.aborted ? new Refused("unreachable") : await why(url, q);
     }
   }
@@ -73,7 +82,8 @@ export class Socket {
   }
 
   receive(data) {
-    if (typeof data === "string") return; // the node answers binary with binary
+    this.acknowledged = true;
+    if (typeof data === "string") return; // only the join of a prepared socket is answered with text
     this.heard = performance.now();
     this.pingedAt = 0;
     let message;

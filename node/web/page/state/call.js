@@ -18,7 +18,7 @@ import { announcePresenter, initialStage, reconcileStage } from "./stage.js";
 import { next } from "./store.js";
 import { initialSubtitles, reconcileSubtitles } from "./subtitles.js";
 import { reconcileTransfers } from "./transfers.js";
-import { reconcileSizes } from "./videosizes.js";
+import { anticipateSizes, reconcileSizes } from "./videosizes.js";
 
 /**
  * @typedef {object} CallState
@@ -66,6 +66,8 @@ import { reconcileSizes } from "./videosizes.js";
  * @property {boolean} sideways a phone in landscape orientation
  * @property {boolean} floating picture-in-picture is open
  * @property {number} pixelRatio
+ * @property {number} width in px, when the call started
+ * @property {number} height
  * @property {number} gridWidth in px, or 0 until the grid has been drawn
  * @property {number} gridHeight
  * @property {number} cardsHeight
@@ -97,7 +99,7 @@ export const initialCall = (start, viaService = false) => ({
   ...start, now: 0, serverTime: 0, effects: [], wakeAt: Infinity, entered: false, arriving: false,
   window: {
     hidden: false, narrow: false, compact: false, sideways: false, floating: false, pixelRatio: 1,
-    gridWidth: 0, gridHeight: 0, cardsHeight: 0,
+    width: 0, height: 0, gridWidth: 0, gridHeight: 0, cardsHeight: 0,
   },
   companion: initialCompanion(start.preferences, viaService),
   panel: "", cameraMenuOpen: false, floor: { lowering: false, floorGivenAt: -Infinity }, links: new Map(),
@@ -132,5 +134,6 @@ export function step(before, clock, transition, ...args) {
     Object.assign(state, clock, { effects: [], wakeAt: Infinity });
     transition(state, ...args);
     if (state.entered) for (const reconcile of RECONCILERS) reconcile(state, before);
+    else anticipateSizes(state, before);
   });
 }

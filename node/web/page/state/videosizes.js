@@ -3,6 +3,8 @@
 import { Source } from "../client/messages.js";
 import { microphoneOff, trackOf } from "../client/participant.js";
 import { emit, isDue } from "./effects.js";
+import { reconcileStage } from "./stage.js";
+import { next } from "./store.js";
 
 /** @import { Size } from "../client/subscriptions.js" */
 /** @import { CallState } from "./call.js" */
@@ -24,6 +26,25 @@ const WIDEST_CROP = 2.25;
  * covers the negotiations and those frames. The node still reacts to a slow downlink.
  */
 const HOLD_TIME = 2500;
+/** In px. About what the header, the toolbar and the margins take from the window. */
+const FRAME = { width: 24, height: 140 };
+
+/**
+ * Requests the videos that the first screen will probably show, as soon as the node has listed the participants. Their
+ * negotiation then runs while the peer connections are set up.
+ * @param {CallState} state of a call that the user has yet to enter
+ * @param {Readonly<CallState>} before
+ */
+export function anticipateSizes(state, before) {
+  const { window: { width, height }, room } = state;
+  if (room.self.sid === before.room.self.sid || width <= FRAME.width || height <= FRAME.height) return;
+  state.stage.sizes = next(state, (guess) => {
+    Object.assign(guess.window, { gridWidth: width - FRAME.width, gridHeight: height - FRAME.height });
+    reconcileStage(guess, before);
+    reconcileSizes(guess, before);
+  }).stage.sizes;
+  emit(state, { type: "watch" });
+}
 
 /**
  * @param {CallState} state

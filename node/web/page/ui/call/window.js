@@ -31,6 +31,7 @@ export function connectWindow(call) {
   for (const { query } of queries) query.addEventListener("change", resize, { signal });
   document.addEventListener("visibilitychange", report, { signal });
   report();
+  call.update(windowChanged, { width: innerWidth, height: innerHeight, pixelRatio: devicePixelRatio });
   document.addEventListener("fullscreenchange", () => {
     if (!document.fullscreenElement && call.state.stage.expand) call.update(expandScreen, false);
   }, { signal });
