@@ -25,18 +25,20 @@ const SPEAKER = { videoCaptureDefaults: { resolution: { width: 320, height: 180,
  * Returns a tab whose media crosses a link.
  * @param {import("playwright-core").Browser} browser
  * @param {Link} link
+ * @param {Record<string, number>} ports those of the link's relays, to which the tab adds
  */
-async function newTab(browser, link) {
+async function newTab(browser, link, ports) {
   const context = await browser.newContext({ permissions: ["camera", "microphone"], viewport: { width: 640, height: 480 } });
   const page = await context.newPage();
-  await page.exposeFunction("relayPort", (address, port) => link.relay(address, port));
+  await page.exposeFunction("relayPort", async (address, port) => (ports[`${address} ${port}`] = await link.relay(address, port)));
+  await page.addInitScript((known) => { globalThis.relayPorts = known; }, ports);
   return page;
 }
 
 async function run(ctx, { livekit, joins }) {
   assert(livekit, "--livekit must name the binary of livekit-server");
   const browser = await launch({ more: ["--allow-loopback-in-peer-connection"] });
-  const link = new Link(1), direct = new Link(2);
+  const link = new Link(1), direct = new Link(2), ports = {};
   link.up.conditions = link.down.conditions = { delayMs: RTT_MS / 2 };
   let count = 0;
   const newToken = (/** @type {Server} */ server) => token(ROOM, `participant-${count++}`, {}, server.key);
@@ -50,7 +52,7 @@ async function run(ctx, { livekit, joins }) {
     const out = path.join(ctx.out, Object.keys(binary)[0]);
     mkdirSync(out, { recursive: true });
     const server = await startServer({ ...binary, out }), { hostname, port } = new URL(server.url);
-    const speaker = await newTab(browser, direct);
+    const speaker = await newTab(browser, direct, {});
     await speaker.goto(ctx.site.url);
     await speaker.evaluate((args) => globalThis.participant.join(...args), [server.url, newToken(server), SPEAKER]);
     await speaker.evaluate(() => globalThis.participant.publish());
@@ -85,7 +87,7 @@ async function run(ctx, { livekit, joins }) {
   ].map(([client, server, join]) => ({ client, server, join, /** @type {Times[]} */ times: [] }));
   for (let i = 0; i < Number(joins); i++) {
     for (const { join, times } of rows) {
-      const tab = await newTab(browser, link);
+      const tab = await newTab(browser, link, ports);
       times.push(await join(tab));
       await tab.evaluate(() => globalThis.participant.leave());
       await sleep(RTT_MS);

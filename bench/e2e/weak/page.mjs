@@ -5,7 +5,9 @@
 const connections = [];
 const frames = [];
 const relayAddress = new URLSearchParams(location.search).get("relay") ?? "127.0.0.1";
-const receivers = {}, ports = {};
+const receivers = {};
+/** Asking for a relay's port takes time, so a test of the join supplies those that it knows. */
+const ports = globalThis.relayPorts ?? {};
 let room;
 
 /** Returns the candidate with the relay's address, or null for one that the relay cannot carry. */

@@ -199,6 +199,7 @@ export class Lobby extends Store {
     // The user can change the region while they wait to be admitted.
     const extension = this.#extension, nodes = { ...this.nodes(), prepared: this.#preparation.take(admission.token) };
     const call = this.call = new Call({ room, admission, nodes, extension, controller: this.controller });
+    this.#prepare();
     call.subscribe(({ entered }, before) => entered && !before.entered && this.set({ shown: false }));
     call.join(admission.renew, (why) => {
       this.call = undefined;

@@ -5,7 +5,6 @@
 /**
  * @typedef {object} Prepared
  * @property {WebSocket} ws is open
- * @property {string} base the URL of its node
  * @property {number} setupTime in ms, which its handshake has taken
  */
 
@@ -17,11 +16,13 @@ const TOKEN_LIMIT = 7000;
 export class Preparation {
   /** @type {Prepared | undefined} whose socket may still be connecting, or have failed */
   #current;
+  #base = "";
   #loaded = false;
 
   /** @param {string} base the URL of the node to be ready for, or "" for none */
   follow(base) {
-    if (base === (this.#current?.base ?? "")) return;
+    if (base === this.#base) return;
+    this.#base = base;
     this.#current?.ws.close();
     this.#current = base ? this.#open(base) : undefined;
     if (base && !this.#loaded) loadWebRTC().catch(() => {}); // the join reports what is wrong
@@ -35,7 +36,7 @@ export class Preparation {
    */
   take(token) {
     const prepared = this.#current;
-    this.#current = undefined;
+    this.#current = undefined; // but #base stays, so that no other is opened until the lobby has withdrawn its wish
     if (prepared?.ws.readyState === WebSocket.OPEN && token.length <= TOKEN_LIMIT) return prepared;
     prepared?.ws.close();
     return undefined;
@@ -44,7 +45,7 @@ export class Preparation {
   /** @param {string} base */
   #open(base) {
     const url = new URL("/rtc/prepare", base.replace(/^http/, "ws")), start = performance.now();
-    const prepared = { ws: new WebSocket(url), base, setupTime: 0 };
+    const prepared = { ws: new WebSocket(url), setupTime: 0 };
     prepared.ws.onopen = () => { prepared.setupTime = performance.now() - start; };
     prepared.ws.onclose = () => {
       const expired = prepared.setupTime > 0 && performance.now() - start > SHORTEST_LIFE;
