@@ -211,6 +211,9 @@ bench-page: build $(NODE_MODULES) ## measure how soon the built-in page plays th
 bench-frontend: build bin/maille-released $(NODE_MODULES) ## compare the built-in page with the released one (5 min, requires root); ARGS='--only first-visit' selects a figure
 	node bench/e2e/run.mjs frontend $(ARGS)
 
+bench-waits: build $(NODE_MODULES) ## time recordings, chat files, long lists and the console, on a usual input and on ten times that (12 min, requires root); ARGS='--only console' selects cases
+	node bench/e2e/run.mjs waits $(ARGS)
+
 bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on congested and lossy links (25 min); ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' tests another server
 	node bench/e2e/run.mjs weak $(ARGS)
 

@@ -21,8 +21,8 @@ const (
 	lagLimit = 2 * time.Second
 	// transferLimit is the number of transfers in progress for one Space. Each holds its object in memory.
 	transferLimit = 32
-	// batchSize is how many objects are sent before the partner is checked again, and newer objects get their turn.
-	batchSize = 4
+	// defaultBatchSize is for Kind.BatchSize, and suits objects of a megabyte.
+	defaultBatchSize = 4
 )
 
 // setOf requires that the caller holds mu.
@@ -196,7 +196,7 @@ func (s *Space) compare(ctx context.Context, set *set, to remote) error {
 
 func (s *Space) sendBatch(ctx context.Context, set *set, to remote) error {
 	var names []string
-	s.locked(func() { names = set.next(batchSize) })
+	s.locked(func() { names = set.next(cmp.Or(s.kind.BatchSize, defaultBatchSize)) })
 	errs := slices.Repeat([]error{errInterrupted}, len(names))
 	s.service.unit.Each(len(names), len(names), func(i int) {
 		errs[i] = s.limited(ctx, func() error {

@@ -30,6 +30,9 @@ type Kind struct {
 	// Monotonic lets any node write an object, because each version starts with the earlier ones. A version then never
 	// replaces one that is at least as long.
 	Monotonic bool
+	// BatchSize is how many objects are sent together, before the partner is checked again and newer objects get their
+	// turn. Small objects need more than the default to keep a link busy.
+	BatchSize int
 	// Policy must be quick. It may read the Space, and is called concurrently.
 	Policy func(owner string) Policy
 	// Admit returns an error if this node has no space for an object, whether its own or a copy. It may be nil, and may

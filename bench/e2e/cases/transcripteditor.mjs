@@ -20,7 +20,8 @@ const TURNS = { A: "Je propose de voter. Qui est pour ?", B: "Moi, sans réserve
 const SLOT_DURATION = 3;
 /** In seconds. The first utterance can be shorter, and then too short for a node to learn two voices from it. */
 const WHOLE_DURATION = 3.5;
-const LONG_TRANSCRIPT = 5000; // passages, or about 8 hours
+/** In passages: 18 minutes, 3 hours, and about 8 hours. */
+const LONG_TRANSCRIPTS = [180, 1800, 5000];
 
 async function startDiarizer() {
   const server = createServer(async (request, response) => {
@@ -161,14 +162,16 @@ async function correct(page, screenshot) {
 }
 
 /** Returns how long the editor takes to open a long transcript, and to split its last passage. */
-async function timeLongTranscript(page) {
+async function timeLongTranscript(page, length) {
+  await page.reload();
+  await shows(page, "[data-kind=transcript] .edit");
   await page.evaluate((count, send = window.fetch) => {
     const segments = Array.from({ length: count }, (_, i) => ({
       start: 6 * i, end: 6 * i + 5, name: "Salle", speaker: `${1 + i % 8}`, text: "Le budget est voté. ".repeat(5),
     }));
     window.fetch = (url, options) =>
       (url.endsWith(".json") ? Promise.resolve(Response.json({ segments })) : send(url, options));
-  }, LONG_TRANSCRIPT);
+  }, length);
   const editor = editorOf(page);
   const time = async (action, rows) => {
     const started = Date.now();
@@ -177,10 +180,10 @@ async function timeLongTranscript(page) {
     await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve))));
     return Date.now() - started;
   };
-  const opening = await time(() => editor.press("[data-kind=transcript] .edit"), LONG_TRANSCRIPT);
-  const renaming = await time(() => editor.name(0, "Odile"), LONG_TRANSCRIPT);
-  await editor.cursor(LONG_TRANSCRIPT - 1, 20);
-  const splitting = await time(() => editor.keys("Enter"), LONG_TRANSCRIPT + 1);
+  const opening = await time(() => editor.press("[data-kind=transcript] .edit"), length);
+  const renaming = await time(() => editor.name(0, "Odile"), length);
+  await editor.cursor(length - 1, 20);
+  const splitting = await time(() => editor.keys("Enter"), length + 1);
   return `opens in ${opening} ms, takes a name of 5 letters in ${renaming} ms, splits in ${splitting} ms`;
 }
 
@@ -217,7 +220,10 @@ const editing = (browserName) => async (ctx) => {
   }
   await correct(page, screenshot);
   assert(findings.size === 0, [...findings].join("\n"));
-  ctx.report.figure(`${LONG_TRANSCRIPT} passages in ${browserName}`, await timeLongTranscript(page));
+  page.on("dialog", (dialog) => dialog.accept()); // a reload discards the changes
+  for (const length of LONG_TRANSCRIPTS) {
+    ctx.report.figure(`${length} passages in ${browserName}`, await timeLongTranscript(page, length));
+  }
 };
 
 /** @param {"Chromium" | "Firefox"} browser */

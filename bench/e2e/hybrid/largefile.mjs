@@ -74,7 +74,8 @@ async function scriptedStore({ deployment, meeting }, index) {
     isTransient: (status) => status === 429 || status === 503,
     async read(file, offset, length) {
       const response = await fetch(`${base}/attachments/${file}?offset=${offset}&length=${length}`, { headers });
-      return response.ok ? response.arrayBuffer() : Promise.reject(response.status);
+      if (!response.ok) return Promise.reject(response.status);
+      return { bytes: await response.arrayBuffer(), took: Number(response.headers.get("Server-Timing").split("=")[1]) };
     },
   };
 }

@@ -41,6 +41,7 @@ const SUITES = {
   soak: "soak/suite.mjs",
   upgrade: "upgrade/suite.mjs",
   verdicts: "verdicts/suite.mjs",
+  waits: "waits/suite.mjs",
   weak: "weak/suite.mjs",
 };
 

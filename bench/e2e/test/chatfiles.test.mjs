@@ -4,6 +4,7 @@ import { File } from "node:buffer";
 import { test } from "node:test";
 import { cleanName, readAttachment } from "../../../node/web/page/client/attachment.js";
 import { isSmallImage } from "../../../node/web/page/browser/imagefile.js";
+import { download } from "../../../node/web/page/client/filetransfer.js";
 import { Pacer } from "../../../node/web/page/client/pacer.js";
 import { t } from "../../../node/web/page/i18n.js";
 import { receiveMessage, removeMessage } from "../../../node/web/page/state/chat.js";
@@ -44,7 +45,7 @@ class Store {
 
   async read(id, offset, length) {
     await this.before(offset);
-    return Uint8Array.from(this.files.get(id).subarray(offset, offset + length)).buffer;
+    return { bytes: Uint8Array.from(this.files.get(id).subarray(offset, offset + length)).buffer, took: 0 };
   }
 
   async remove(id) { this.files.delete(id); }
@@ -205,4 +206,18 @@ test("a paced transfer queues little on a slow link, and still uses a fast one o
     }
     assert(sent / elapsed >= minimumShare * rate, `${sent / elapsed / rate} of ${bitsPerSecond} bit/s`);
   }
+});
+
+test("the time that a node takes to fetch a file from another does not count as a queue on the line", async (t) => {
+  let now = 0, requests = 0;
+  t.mock.method(performance, "now", () => now);
+  async function read(_id, _offset, length) {
+    const took = length / 1000;
+    now += 40 + length / 12_500 + took; // 100 Mbit/s, and 8 between the nodes
+    requests++;
+    return { bytes: new ArrayBuffer(length), took };
+  }
+  const job = { store: { read }, signal: new AbortController().signal, progress() {} };
+  await assert.rejects(download({ size: 20e6 }, job), { kind: "fileDamaged" });
+  assert(requests < 80, `${requests} requests`);
 });

@@ -30,6 +30,8 @@ const (
 	blockSize = 32 << 10
 	// blockWindow is how many blocks of a request are in flight. It gives 25 Mbit/s at an RTT of 40 ms.
 	blockWindow = 8
+	// copyBatchSize is half of the largest chunk, which leaves package blob's other transfers to other files.
+	copyBatchSize = webapi.ChunkLimit / blockSize / 2
 	// recentBlockLimit is 16 MiB.
 	recentBlockLimit = 512
 )
@@ -37,7 +39,7 @@ const (
 func (s *Service) openBlocks() {
 	s.blocks = s.opts.Blobs.Open(blob.Kind{
 		Name: "chat blocks", Noun: "chat files", Dir: filepath.Join(s.dir, blocksDirName), Mode: 0o600,
-		Relayed: true, Monotonic: true, Policy: s.blockPolicy, Admit: s.admitBlock,
+		Relayed: true, Monotonic: true, BatchSize: copyBatchSize, Policy: s.blockPolicy, Admit: s.admitBlock,
 		OnSent: func(o blob.Object, repair bool) {
 			if s.metrics.addBytes(transferBetweenNodes, int(o.Size)); repair && o.Name == blockName(0) {
 				s.metrics.count(eventRepaired)

@@ -27,8 +27,11 @@ export function fileStore(client, session) {
     create: async (size) => (await client.post("/attachments", { size })).id,
     write: async (id, offset, body) =>
       (await client.request("POST", `/attachments/${id}?offset=${offset}`, { body, timeout })).took_ms,
-    read: (id, offset, length) =>
-      client.fetch("GET", `${pathOf(id)}?offset=${offset}&length=${length}`, { timeout }).then(bodyOf),
+    async read(id, offset, length) {
+      const response = await client.fetch("GET", `${pathOf(id)}?offset=${offset}&length=${length}`, { timeout });
+      const took = Number(response.headers.get("Server-Timing")?.match(/\bfill;dur=(\d+)/)?.[1] ?? 0);
+      return { bytes: await bodyOf(response), took };
+    },
     remove: (id, sender = "") => client.fetch("DELETE", `${pathOf(id)}?${new URLSearchParams({ sender })}`),
     isTransient,
   };

@@ -12,7 +12,8 @@ import { sleep } from "./sleep.js";
  * @property {number} sizeLimit of a file in bytes, or 0 if the operator allows none
  * @property {(size: number) => Promise<string>} create returns an ID
  * @property {(id: string, offset: number, bytes: Bytes) => Promise<number>} write returns the nodes' own time in ms
- * @property {(id: string, offset: number, length: number) => Promise<ArrayBuffer>} read
+ * @property {(id: string, offset: number, length: number) => Promise<{bytes: ArrayBuffer, took: number}>} read took is the
+ *   nodes' own time in ms
  * @property {(id: string, sender?: string) => Promise<unknown>} remove spares it unless that identity has uploaded it
  * @property {(err: unknown) => boolean} isTransient
  *
@@ -96,9 +97,9 @@ export async function upload(file, image, job) {
 export async function download(attachment, job) {
   const ciphertext = new Uint8Array(attachment.size + TAG_SIZE);
   await inChunks(ciphertext.length, job, async (offset, length) => {
-    const chunk = await job.store.read(attachment.id, offset, length);
-    ciphertext.set(new Uint8Array(chunk).subarray(0, length), offset);
-    return 0; // a node whose downloads queue must get smaller requests too
+    const { bytes, took } = await job.store.read(attachment.id, offset, length);
+    ciphertext.set(new Uint8Array(bytes).subarray(0, length), offset);
+    return took;
   });
   const content = await decryptFile(attachment, ciphertext).catch(failWith("fileDamaged"));
   return new Blob([content], { type: "application/octet-stream" });
