@@ -253,6 +253,32 @@ func TestAttachmentsSurviveTheLossOfANode(t *testing.T) {
 	})
 }
 
+// A page that rewinds repeats the last two chunks on another node, so only the ones before them need their copies.
+func TestAttachmentUploadRewindsAfterTheLossOfItsNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const chunk = 200_000
+		c, m := startWithAttachments(t, 11913, allowAttachments)
+		bob := c.visit("brest", "Bob", m.HostLink).enters("host")
+		ann := c.visit("paris", "Ann", m.GuestLink).enters("guest")
+		a := ann.reserve(4 * chunk)
+		send := func(v *visitor, n int) time.Duration {
+			start := time.Now()
+			if code, _ := v.transfer("POST", fmt.Sprint(a.route, "?rewinds&offset=", n*chunk), a.content[n*chunk:][:chunk]); code != "" {
+				t.Fatalf("chunk %d on %s: %s", n, v.node, code)
+			}
+			return time.Since(start)
+		}
+		if first, second := send(ann, 0), send(ann, 1); second < first+50*time.Millisecond {
+			t.Errorf("the first chunk took %v, and the second, which waits for its copy, %v", first, second)
+		}
+		c.Kill("paris")
+		for n := 1; n < 4; n++ {
+			send(ann.via("brest"), n)
+		}
+		bob.downloads("", a)
+	})
+}
+
 func TestAttachmentDeletionReachesAPartitionedHolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, m := startWithAttachments(t, 11903, func(cfg *config.Config) {

@@ -4,7 +4,7 @@ import { File } from "node:buffer";
 import { test } from "node:test";
 import { cleanName, readAttachment } from "../../../node/web/page/client/attachment.js";
 import { isSmallImage } from "../../../node/web/page/browser/imagefile.js";
-import { download } from "../../../node/web/page/client/filetransfer.js";
+import { download, upload } from "../../../node/web/page/client/filetransfer.js";
 import { Pacer } from "../../../node/web/page/client/pacer.js";
 import { t } from "../../../node/web/page/i18n.js";
 import { receiveMessage, removeMessage } from "../../../node/web/page/state/chat.js";
@@ -220,4 +220,21 @@ test("the time that a node takes to fetch a file from another does not count as 
   const job = { store: { read }, signal: new AbortController().signal, progress() {} };
   await assert.rejects(download({ size: 20e6 }, job), { kind: "fileDamaged" });
   assert(requests < 80, `${requests} requests`);
+});
+
+test("an upload repeats the chunk that its node may have lost", async () => {
+  const store = new Store(), job = { store, signal: new AbortController().signal, progress() {} };
+  let last = 0, failed = false;
+  store.isTransient = () => true;
+  store.before = (offset) => {
+    if (offset > 10_000 && !failed) {
+      failed = true;
+      for (const content of store.files.values()) content.fill(0, last);
+      throw new Error("the node has failed");
+    }
+    last = offset;
+  };
+  const attachment = await upload(new File([TEXT], "plans.txt"), false, job);
+  assert(failed);
+  assert.equal(await (await download(attachment, job)).text(), TEXT);
 });

@@ -15,8 +15,8 @@ const RTT_MS = 100;
 /** In ms. The built-in page needs about a second to find the nearest region. */
 const LOBBY_TIME = 2000;
 const ROOM = "connect";
-/** Small, so that the speakers leave the CPU to the newcomer. */
-const SPEAKER = { videoCaptureDefaults: { resolution: { width: 320, height: 180, frameRate: 15 } } };
+/** The camera is small, to leave the CPU to the newcomer. With DTX, the first audio would wait for the test tone's next beep. */
+const SPEAKER = { videoCaptureDefaults: { resolution: { width: 320, height: 180 } }, publishDefaults: { dtx: false } };
 
 /** @typedef {import("./server.mjs").Server & {slow: string}} Server slow is its HTTP URL behind the link */
 /** @typedef {{connect?: number, media: number}} Times in ms */

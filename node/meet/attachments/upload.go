@@ -68,6 +68,9 @@ func (s *Service) place(ctx context.Context, a *meetpb.Attachment) error {
 
 // upload stores one chunk. The response says how long the nodes took, which the page must not mistake for a queue on
 // its own line.
+//
+// The chunk has its second copy by then. With the parameter rewinds, that only holds for the last one, and otherwise for
+// those before it, so that the copy is made while the page sends the next chunk. That page repeats both after a failure.
 func (s *Service) upload(c *webapi.Call) (any, error) {
 	offset, err := number(c, "offset")
 	data, start := c.Body(), time.Now()
@@ -88,8 +91,15 @@ func (s *Service) upload(c *webapi.Call) (any, error) {
 	case offset+int64(len(data)) > f.Size:
 		return nil, webapi.Invalid("the chunk ends beyond the file's %d bytes", f.Size)
 	}
+	overlaps := c.R.URL.Query().Has("rewinds") && offset+int64(len(data)) < f.Size
+	if overlaps {
+		awaitCopy(c.Ctx, s.blocks, ownerOf(f.Attachment))
+	}
 	if err := s.write(c.Ctx, f, offset, data); err != nil {
 		return nil, err
+	}
+	if !overlaps {
+		awaitCopy(c.Ctx, s.blocks, ownerOf(f.Attachment))
 	}
 	s.metrics.addBytes(transferUpload, len(data))
 	return map[string]int64{"took_ms": time.Since(start).Milliseconds()}, nil
@@ -103,13 +113,9 @@ func (s *Service) write(ctx context.Context, f file, offset int64, data []byte) 
 			return err
 		}
 	}
-	err = s.eachSpan(spansOf(offset, data), func(p span) error {
+	return s.eachSpan(spansOf(offset, data), func(p span) error {
 		return s.putBlock(ctx, f.Attachment, p.block, slices.Concat(previous[:p.start], p.data))
 	})
-	if err == nil {
-		awaitCopy(ctx, s.blocks, ownerOf(f.Attachment))
-	}
-	return err
 }
 
 // remove is idempotent.

@@ -26,7 +26,7 @@ export function fileStore(client, session) {
     sizeLimit: session.chat_file_bytes ?? 0,
     create: async (size) => (await client.post("/attachments", { size })).id,
     write: async (id, offset, body) =>
-      (await client.request("POST", `/attachments/${id}?offset=${offset}`, { body, timeout })).took_ms,
+      (await client.request("POST", `/attachments/${id}?offset=${offset}&rewinds`, { body, timeout })).took_ms,
     async read(id, offset, length) {
       const response = await client.fetch("GET", `${pathOf(id)}?offset=${offset}&length=${length}`, { timeout });
       const took = Number(response.headers.get("Server-Timing")?.match(/\bfill;dur=(\d+)/)?.[1] ?? 0);

@@ -52,14 +52,17 @@ async function withRetries({ store, signal }, request) {
  * @param {(offset: number, length: number) => Promise<number>} request returns the ms that it spent off the line
  */
 async function inChunks(size, job, request) {
-  let pacer = new Pacer(), offset = 0;
+  let pacer = new Pacer(), offset = 0, previous = 0;
   /** @param {boolean} first */
   async function next(first) {
-    if (!first) pacer = new Pacer(); // the path may be another
+    if (!first) {
+      pacer = new Pacer(); // the path may be another
+      offset = previous; // a node that has failed may not have passed on the last chunk of an upload
+    }
     const length = Math.min(pacer.size, size - offset), start = performance.now();
     const elsewhere = await request(offset, length);
     pacer.record(length, Math.max(0, performance.now() - start - elsewhere));
-    offset += length;
+    [previous, offset] = [offset, offset + length];
   }
   while (offset < size) {
     await withRetries(job, next);
