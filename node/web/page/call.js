@@ -25,7 +25,7 @@ import { resumeSubtitles } from "./state/subtitles.js";
 import { FloatingWindow } from "./ui/call/floating.js";
 import { connectWindow, setFullScreen } from "./ui/call/window.js";
 import { saveFile } from "./ui/download.js";
-import { draw, focus } from "./ui/render.js";
+import { drawAfterEvent, focus } from "./ui/render.js";
 
 /** @import { Participant } from "./client/participant.js" */
 /** @import { Admission, Extension } from "./lobby.js" */
@@ -128,7 +128,7 @@ export class Call extends CallStore {
     }, this.signal);
     // A button must never contradict its device, not even until the next draw.
     this.subscribe(({ devices: { inputs } }, { devices: { inputs: before } }) => {
-      if (INPUTS.some((input) => inputs[input].wanted !== before[input].wanted)) draw();
+      if (INPUTS.some((input) => inputs[input].wanted !== before[input].wanted)) drawAfterEvent();
     });
   }
 

@@ -48,6 +48,11 @@ function handle(handler, event) {
   if (timer || type === "change") draw();
 }
 
+/** Draws before anything else can happen, but only once for all that an event has changed. */
+export function drawAfterEvent() {
+  queueMicrotask(() => timer && draw());
+}
+
 /**
  * Draws now. If the element with the focus disappears, the focus goes to a new one with its ID, or else to the nearest
  * fallback: an element names those for itself and its descendants in data-focus-fallback, as a list of IDs.
