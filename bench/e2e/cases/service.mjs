@@ -10,8 +10,6 @@ import { signIn, startProvider } from "../lib/provider.mjs";
 import { interfaceAddress, Served } from "../lib/served.mjs";
 import { openPanel, shows, visit } from "../lib/visit.mjs";
 
-const inBucket = Boolean(process.env.MAILLE_RECORD_S3_BUCKET);
-
 /** Pages are served on loopback, which browsers treat as a secure context. */
 async function start(ctx, address, regions, options) {
   ctx.provider = await startProvider(regions.map((region) => nodes[region].http), options);
@@ -158,7 +156,7 @@ async function play(ctx, name) {
 async function playWithoutNode(ctx) {
   await ctx.host.click("#open-recordings");
   await shows(ctx.host, ".file[data-state=ready]");
-  await shows(ctx.host, ".file[data-state=unavailable]", inBucket ? 0 : 1);
+  await shows(ctx.host, ".file[data-state=unavailable]", 0);
   await play(ctx, "node-down");
 }
 
