@@ -28,7 +28,7 @@ async function play({ kind, encrypted, offers, sections = 1, mid = false }) {
   const { sender } = Array.from({ length: sections }, () =>
     node.addTransceiver(kind, { direction: "sendonly", streams: [new MediaStream()] })).at(-1);
   let answer;
-  const pair = new PeerPair([], {
+  const pair = new PeerPair([], 0, {
     send(request) {
       answer = request.answer ?? answer;
       if (request.trickle) sleep(200).then(() => node.addIceCandidate(JSON.parse(request.trickle.candidateInit))).catch(ignore);

@@ -34,14 +34,15 @@ export class PeerPair {
 
   /**
    * @param {ICEServer[]} iceServers
+   * @param {number} setupTime in ms, which the signalling connection has taken
    * @param {Handlers} on
    * @param {import("./encryption/encryption.js").Encryption} [encryption]
    */
-  constructor(iceServers, on, encryption) {
+  constructor(iceServers, setupTime, on, encryption) {
     const options = encryption ? ENCRYPTED : {};
     this.#on = on;
     const follow = (/** @type {RTCPeerConnectionState} */ state) => this.#follow(state);
-    this.publisher = new Publisher(iceServers, on.send, follow, options);
+    this.publisher = new Publisher(iceServers, on.send, follow, setupTime, options);
     this.subscriber = new Subscriber(iceServers, on.send, follow, on.tracks, on.data, options);
     if (encryption) this.#encrypt(encryption);
     this.publisher.reliable.onopen = on.writable;

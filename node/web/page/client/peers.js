@@ -50,9 +50,9 @@ function servers(list) {
 }
 
 export class Publisher extends Peer {
-  constructor(iceServers, send, onState, options) {
+  constructor(iceServers, send, onState, setupMs, options) {
     super(iceServers, Target.PUBLISHER, send, onState, options);
-    this.setupMs = 0;
+    this.setupMs = setupMs;
     this.id = 0;
     this.reliable = this.pc.createDataChannel("_reliable", { ordered: true });
     this.lossy = this.pc.createDataChannel("_lossy", { ordered: false, maxRetransmits: 0 });
@@ -69,9 +69,7 @@ export class Publisher extends Peer {
     });
   }
 
-  // setupMs is how long signalling took to connect.
-  begin(setupMs) {
-    this.setupMs = setupMs;
+  begin() {
     this.step(() => this.proposal && this.pc.setLocalDescription(this.proposal));
   }
 

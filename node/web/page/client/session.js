@@ -353,7 +353,7 @@ export class Session {
     const start = performance.now(), prepared = this.#prepared;
     this.#prepared = undefined;
     // Like livekit-client, this does not rely on Firefox to take ICE servers after an offer.
-    const early = this.#peers = prepared && !platform.firefox ? this.#createPeers([]) : null;
+    const early = this.#peers = prepared && !platform.firefox ? this.#createPeers([], prepared.setupTime) : null;
     const socket = await this.#open(undefined, { prepared, request: early?.publisher.propose() });
     const { join, leave } = /** @type {SignalResponse} */ (socket.first);
     if (!join && leave?.action === Action.DISCONNECT) throw new Refused("left", String(leave.reason));
@@ -382,17 +382,20 @@ export class Session {
     this.send(...this.subscriptions.hear(this.roster.remoteTracks(), true));
 
     early?.configure(join.iceServers);
-    const peers = this.#peers = early ?? this.#createPeers(join.iceServers);
-    peers.publisher.begin(prepared?.setupTime ?? performance.now() - start);
+    const peers = this.#peers = early ?? this.#createPeers(join.iceServers, prepared?.setupTime ?? performance.now() - start);
+    peers.publisher.begin();
     this.data.attach(peers.publisher.reliable);
     this.publications.attach(peers.publisher, join.enabledPublishCodecs.map(({ mime }) => mime));
     socket.keepAlive(join.pingInterval, join.pingTimeout);
     await peers.connected();
   }
 
-  /** @param {import("./messages.js").ICEServer[]} iceServers */
-  #createPeers(iceServers) {
-    return new PeerPair(iceServers, {
+  /**
+   * @param {import("./messages.js").ICEServer[]} iceServers
+   * @param {number} setupTime in ms, which the signalling connection has taken
+   */
+  #createPeers(iceServers, setupTime) {
+    return new PeerPair(iceServers, setupTime, {
       send: (request) => this.send(request),
       data: (bytes, reliable) => this.data.receive(bytes, reliable),
       writable: () => this.#flush(),
