@@ -75,10 +75,14 @@ async function agree({ members, speakers }, sites, size) {
 async function arrive(ctx) {
   await limitUplinks(ctx.deployment, true);
   await gather(ctx, true);
-  const reports = await agree(ctx, SITES, SIZE), [holder] = reports;
-  // Someone is in once they have a key that the key holder encrypts with.
-  const waits = reports.slice(2).map(({ startedAt, received }) => Math.min(...Object.entries(received)
-    .map(([epoch, at]) => Math.max(at, holder.used[epoch] ?? Infinity))) - startedAt);
+  // Someone is in once they have a key that the key holder encrypts with, which can be after everyone lists them.
+  let waits;
+  await until("the key holder uses a key that each member has", ARRIVAL_LIMIT / 1000, async () => {
+    const [holder, , ...crowd] = await agree(ctx, SITES, SIZE);
+    waits = crowd.map(({ startedAt, received }) => Math.min(...Object.entries(received)
+      .map(([epoch, at]) => Math.max(at, holder.used[epoch] ?? Infinity))) - startedAt);
+    return waits.every(Number.isFinite);
+  });
   ctx.report.figure("encryption: 150 join in a minute, from Join to the key, ms", `median ${median(waits)}, at most ${Math.max(...waits)}`);
   assert((await keysOf(ctx.speakers[0])).members[0].name.startsWith("holder"), "the key holder has been replaced");
   assert(Math.max(...waits) <= ARRIVAL_LIMIT, "someone has waited too long");
