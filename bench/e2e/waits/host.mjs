@@ -1,33 +1,40 @@
 // What a host waits for: their list of meetings, and a recording after the end of its meeting.
 import { setTimeout as sleep } from "node:timers/promises";
-import { launch } from "../lib/browser.mjs";
-import { nodes } from "../lib/cluster.mjs";
+import { open } from "../lib/browser.mjs";
 import { signIn, startProvider } from "../lib/provider.mjs";
-import { Served, interfaceAddress } from "../lib/served.mjs";
-import { visit } from "../lib/visit.mjs";
+import { Deployment } from "../network/deployment.mjs";
+import { PORT as PROVIDER_PORT, startProxy } from "../organisation/providers.mjs";
 import { measure, painted, timed } from "./timing.mjs";
 
 /** The most that meetings.per_user allows. */
 const MEETING_LIMIT = 200;
-const HOME = `${nodes.paris.http}/m/`;
+const REGIONS = ["paris", "lyon", "marseille"];
 
 async function start(ctx) {
-  const regions = Object.keys(nodes), provider = await startProvider([nodes.paris.http]), browser = await launch();
-  const served = new Served(ctx.binary, ctx.out, interfaceAddress(), regions, (region) => ({
-    drain_s: 1, signal_bind: ["127.0.0.1"], public_url: nodes[region].ws, region_learning: "off",
-    meetings: { oidc: provider.oidc, per_user: MEETING_LIMIT },
-  }));
-  served.nodes = nodes;
-  ctx.undo.push(provider.close, () => served.stop(), () => browser.close());
-  await served.start(40);
-  ctx.host = await visit(ctx, browser, "host", HOME);
+  let provider;
+  const deployment = ctx.deployment = await Deployment.start(ctx, {
+    regions: REGIONS, clientSites: ["chromium"], pathOf: () => ({ rtt: 10 }),
+    async settings(network) {
+      if (!provider) {
+        const proxy = { url: await startProxy(ctx, network), port: PROVIDER_PORT };
+        provider = await startProvider([`http://${network.sites.paris.ipv4}:7880`], { proxy });
+        ctx.undo.push(provider.close);
+      }
+      return { meetings: { oidc: provider.oidc, per_user: MEETING_LIMIT } };
+    },
+  });
+  ctx.home = `${deployment.served.nodes.paris.page}/m/`;
+  const view = await open(await deployment.chromium(), "host", ctx.home, deployment.out, { ignoreHTTPSErrors: true });
+  ctx.guests.push({ view });
+  ctx.host = view.page;
+  ctx.host.setDefaultTimeout(60_000);
   await signIn(ctx.host, "host@example.org");
 }
 
 async function record(ctx) {
   const { host } = ctx;
   for (const seconds of [ctx.recordingSeconds / 10, ctx.recordingSeconds]) {
-    await host.goto(HOME);
+    await host.goto(ctx.home);
     for (const control of ["#meet-now", "#go", "#host-toggle", "#record"]) await host.click(control);
     await sleep(1000 * seconds);
     await host.click("#end");
@@ -42,14 +49,16 @@ async function record(ctx) {
 
 async function listMeetings(ctx) {
   const { host } = ctx;
-  await host.goto(HOME);
+  await host.goto(ctx.home);
   await host.waitForSelector("#new-meeting");
+  const cookie = (await host.context().cookies()).map(({ name, value }) => `${name}=${value}`).join("; ");
+  const headers = { cookie, "content-type": "application/json" };
   let count = await host.locator("#meetings > li").count();
   for (const size of [MEETING_LIMIT / 10, MEETING_LIMIT]) {
     // Each node allows an owner one change a second.
     for (let i = 0; count < size; i++) {
-      const node = Object.values(nodes)[i % 3];
-      if ((await host.request.post(`${node.http}/m/api/meetings`, { data: { title: `Committee ${count}` } })).ok()) count++;
+      const node = ctx.deployment.served.nodes[REGIONS[i % REGIONS.length]], body = JSON.stringify({ title: `Committee ${count}` });
+      if ((await fetch(`${node.http}/m/api/meetings`, { method: "POST", headers, body })).ok) count++;
       else await sleep(300);
     }
     await measure(ctx, `a host's home page with ${size} meetings`, async () => {
