@@ -82,5 +82,9 @@ func (j *Journal) clocks() []*transcribepb.Clock {
 	for _, c := range clocks {
 		nodes = append(nodes, c.Node)
 	}
-	return append(clocks, bridge.describe(nodes))
+	described := bridge.describe(nodes)
+	if len(described.AheadMs) == 1 && len(clocks) > 0 { // it relates nothing, and this node's clock may have been set since
+		return clocks
+	}
+	return append(clocks, described)
 }

@@ -120,7 +120,7 @@ func (j *Journal) writeRevision(id string, job *transcribepb.Job) error {
 	if err != nil {
 		return err
 	}
-	// A node that has just started only knows the current rooms now that it has committed something.
+	// A node that has just started only knows the current rooms now that it has taken the job.
 	if j.active() || !blob.Within(j.header().Regions, s.region) {
 		return s.Jobs.Release(s.ctx, id, claim)
 	}

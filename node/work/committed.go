@@ -40,19 +40,21 @@ type Committed[M proto.Message] struct {
 
 // Change commits a change of a job, whoever owns it. The job is empty if it is new. change may be called repeatedly.
 func (c *Committed[M]) Change(ctx context.Context, id string, change func(M) error) (M, error) {
-	return store.Transact(ctx, c.Store, func(tx *store.Tx) (none M, _ error) {
-		if err := tx.Lock(ctx, c.Guard, id); err != nil {
-			return none, err
-		}
-		job, ok := c.Table.Get(id)
-		if !ok {
-			job = cluster.NewMessage[M]()
-		}
-		if err := change(job); err != nil {
-			return none, err
-		}
-		return job, c.Table.CommitIn(ctx, tx, id, job)
-	})
+	return store.Transact(ctx, c.Store, func(tx *store.Tx) (M, error) { return c.changeIn(ctx, tx, id, change) })
+}
+
+func (c *Committed[M]) changeIn(ctx context.Context, tx *store.Tx, id string, change func(M) error) (none M, _ error) {
+	if err := tx.Lock(ctx, c.Guard, id); err != nil {
+		return none, err
+	}
+	job, ok := c.Table.Get(id)
+	if !ok {
+		job = cluster.NewMessage[M]()
+	}
+	if err := change(job); err != nil {
+		return none, err
+	}
+	return job, c.Table.CommitIn(ctx, tx, id, job)
 }
 
 // Age returns the time since a job's owner last committed it.
@@ -71,9 +73,10 @@ func (c *Committed[M]) foreign(t Tenure) bool {
 }
 
 // Take assigns a vacant job to this node in a new term, or returns ErrClaimed. prepare can refuse or change the job,
-// and returns the lowest term that will do.
+// and returns the lowest term that will do. After it succeeds, this node knows everything that was committed before,
+// which a commit alone does not ensure on a node that has just started.
 func (c *Committed[M]) Take(ctx context.Context, id string, prepare func(M) (term int64, err error)) (M, error) {
-	return c.Change(ctx, id, func(job M) error {
+	take := func(job M) error {
 		if !c.Vacant(job) {
 			return ErrClaimed
 		}
@@ -84,6 +87,13 @@ func (c *Committed[M]) Take(ctx context.Context, id string, prepare func(M) (ter
 			Renewed: c.Cluster.AgreedNow(), Contested: old.Contested || c.foreign(old),
 		})
 		return err
+	}
+	return store.Transact(ctx, c.Store, func(tx *store.Tx) (M, error) {
+		job, err := c.changeIn(ctx, tx, id, take)
+		if err != nil {
+			return job, err
+		}
+		return job, tx.AwaitApplied(ctx)
 	})
 }
 
