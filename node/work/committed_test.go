@@ -22,7 +22,11 @@ const tenureTimeout = time.Minute
 
 func openCommitted(t *testing.T, net *clustertest.Network, name string) committedJobs {
 	n := net.Add(name)
-	s := storetest.Open(t, n, t.TempDir())
+	return committedIn(t, n, storetest.Open(t, n, t.TempDir()))
+}
+
+// committedIn starts the node, and closes s with the test.
+func committedIn(t *testing.T, n *clustertest.Node, s *store.Store) committedJobs {
 	t.Cleanup(func() { _ = s.Close() })
 	defer n.Start()
 	kind := store.Kind{Name: "jobs", Prefix: "job/", MaxEntries: 10, MaxBytes: 1 << 10, Life: time.Hour}
