@@ -2,8 +2,9 @@ package relay
 
 import "sync/atomic"
 
-// Cadence is the beat on which a busy node relays small video (see track.Track.IsSmall). The media loop keeps it, and
-// links follow it, so that one wake-up serves all of them and no link needs a timer. A nil Cadence is always off.
+// Cadence is a periodic signal on which a busy node's links send their queued small video (see track.Track.IsSmall).
+// The media loop gives it by calling Beat, so that one wake-up serves all links and none needs a timer. With a nil
+// Cadence, nothing waits.
 type Cadence struct {
 	on      atomic.Bool
 	waiting atomic.Pointer[Follower] // linked by Follower.next

@@ -24,7 +24,7 @@ type preparedKey struct{}
 
 // Prepared returns the handler of /rtc/prepare, with which the built-in page opens its socket while the user is still in
 // the lobby. The socket has no token, and nothing knows of it until its first message: the query of a request for /rtc.
-// The node acknowledges that with an empty text message, and passes it to join, which must lead to h.
+// The node acknowledges that with an empty text message, and calls join with that request. join is h with its middleware.
 func (h *Handler) Prepared(join http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {
