@@ -93,6 +93,10 @@ func TestReplaysDoNotDelayLiveMedia(t *testing.T) {
 							wg.Go(func() { c.capture(stop, 30, 6, 1100) })
 						}
 					case 6 * time.Second:
+						// The requests must not be lost. After two losses, the GOPs have outgrown what a track replays.
+						lossless := c.c
+						lossless.Loss = 0
+						p.set(p.b.host, p.a.host, lossless)
 						asked = relay.Now()
 						for i := range cameras {
 							c := &cameras[i]
