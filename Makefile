@@ -78,7 +78,7 @@ lint: ## check formatting and go.mod, and run go vet and staticcheck
 
 lint-js: $(NODE_MODULES) ## run ESLint on every JavaScript file that bench/e2e/eslint.config.mjs does not exempt, and tsc on the page scripts
 	bench/e2e/node_modules/.bin/eslint --config bench/e2e/eslint.config.mjs --max-warnings 0 .
-	bench/e2e/node_modules/.bin/tsc --project bench/e2e
+	bench/e2e/node_modules/.bin/tsc --project node/web/page
 
 lint-py: ## run ruff on every Python file that .ci/python/exempt.txt does not list, and mypy --strict on those that are not tests
 	@.ci/python/lint
@@ -87,7 +87,7 @@ test: ## run the Go tests (no browser); FULL_TESTS=1 adds the slow ones
 	go test ./...
 
 test-js: build $(NODE_MODULES) ## run the JavaScript unit tests, and those of the browser test runner
-	node --test --test-reporter spec bench/e2e/test/*.test.mjs
+	node --test --test-reporter spec node/*/page/test/*.test.mjs bench/e2e/test/*.test.mjs
 
 # With several CPUs, Go 1.26's race detector can crash when two timers of a synctest bubble fire at once (see go.dev/issue/78156).
 # It also finds races on one CPU, because it checks how accesses are synchronised, not whether they overlap.
@@ -132,7 +132,7 @@ drift-test: protocol-test ## find what nodes do not know of the checkouts MEET=D
 	@status=0; go run ./bench/drift '$(MEET)' $(LIVEKIT) || status=1; node bench/e2e/protocol/meet.mjs '$(MEET)' && exit $$status
 
 # Steps of acceptance groups.
-GENERATED := proto node/web/page/client/messages.js bench/e2e/test/testdata node/web/assets/bundles
+GENERATED := proto node/web/page/client/messages.js node/web/page/test/testdata node/web/assets/bundles
 generated: generate
 	@git diff --exit-code --stat -- $(GENERATED) || { echo 'generated code is stale: run make generate and commit'; exit 1; }
 	@out=$$(git ls-files --others --exclude-standard -- $(GENERATED)); \

@@ -2,6 +2,7 @@
 // paths are relative to the repository root.
 import js from "@eslint/js";
 import globals from "globals";
+import { exemptPages, pageRules } from "../../node/web/page/eslint.mjs";
 
 /** Files that predate the linter, by directory. Do not add to this list. */
 const exempt = {
@@ -20,12 +21,7 @@ const exempt = {
   "bench/e2e/sdk": ["calls.mjs"],
   "bench/load/report": ["page.js"],
   "bench/load/report/uplot": ["uPlot.iife.min.js"],
-  "node/admin/page/state": ["mesh.js", "text.js", "travel.js"],
-  "node/admin/page/ui": ["map.js", "room.js"],
-  "node/web/page": ["app.js", "i18n.js"],
-  "node/web/page/client": ["chat.js", "data.js", "outage.js", "peers.js", "regions.js", "socket.js", "stats.js"],
-  "node/web/page/state/layout": ["stage.js"],
-  "node/web/page/ui": ["weblinks.js"],
+  ...exemptPages,
 };
 
 /** Scripts in bench/e2e that start nodes without network/deployment.mjs. Do not add to this list. */
@@ -33,33 +29,6 @@ const ownLauncher = [
   "cases/{hls,https,ingress,interop,kamailio,oldclient,screens,service,settings,subtitles,turnproxy}.mjs",
   "large/meeting.mjs", "scaling/*.mjs", "test/standing.test.mjs", "verdicts/stage.mjs", "weak/nodes.mjs",
 ];
-
-/** tsc checks only the scripts that ask for it, because they import older ones without types. */
-const typeChecked = {
-  create: (context) => ({
-    Program(node) {
-      if (!context.sourceCode.text.startsWith("// @ts-check\n")) context.report({ node, message: "Start the file with // @ts-check." });
-    },
-  }),
-};
-
-/**
- * Keeps the modules in a directory of any page from importing certain directories and files.
- * @param {string} part
- * @param {string[]} directories
- * @param {string[]} [files]
- */
-const pagePart = (part, directories, files = []) => ({
-  files: [`node/*/page/${part}/**/*.js`],
-  rules: {
-    "no-restricted-imports": ["error", {
-      patterns: [{
-        regex: `/(${[...directories.map((name) => `${name}/`), ...files].join("|")})`,
-        message: "Imports run from ui and media to state, and from there to client.",
-      }],
-    }],
-  },
-});
 
 export default [
   {
@@ -80,7 +49,7 @@ export default [
   },
   {
     files: ["**/*.{js,mjs}"],
-    ignores: ["**/page/**"],
+    ignores: ["**/page/**", "!node/*/page/test/**"],
     languageOptions: { globals: globals.nodeBuiltin },
   },
   {
@@ -93,17 +62,5 @@ export default [
       }],
     },
   },
-  {
-    files: ["node/{admin,meet,web}/page/**/*.js", "bench/load/probe/page/*.js"],
-    ignores: ["node/web/page/client/watchdog.js"],
-    plugins: { maille: { rules: { "type-checked": typeChecked } } },
-    rules: { "maille/type-checked": "error" },
-  },
-  // The parts of a page; see docs/pages.md.
-  pagePart("client", ["ui", "media", "state"], ["i18n.js"]),
-  pagePart("state", ["ui", "media"]),
-  {
-    files: ["node/*/page/{client,state}/**/*.js"],
-    rules: { "no-restricted-globals": ["error", { name: "document", message: "Only ui and media use the DOM." }] },
-  },
+  ...pageRules,
 ];

@@ -18,11 +18,11 @@ import (
 	"maille/proto/livekit"
 )
 
-const vectorsFile = "../../bench/e2e/test/testdata/protobuf.jsonl"
+const vectorsFile = "../../node/web/page/test/testdata/protobuf.jsonl"
 
 var write = flag.Bool("write", false, "regenerate "+vectorsFile)
 
-// vector records what Go's protobuf makes of some bytes. bench/e2e/test/pagecodec.test.mjs requires the same of the
+// vector records what Go's protobuf makes of some bytes. node/web/page/test/codec.test.mjs requires the same of the
 // page, in both directions. Bytes are in hex.
 type vector struct {
 	Name  string `json:"name"`

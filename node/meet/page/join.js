@@ -1,10 +1,9 @@
 // @ts-check
 // Connects the lobby of node/web to the meeting that the user has opened, and the end of a call to the next screen.
-import { startEncryption } from "../../web/page/browser/encryption.js";
 import { sleep } from "../../web/page/client/sleep.js";
+import { Lobby, startEncryption } from "../../web/page/extension.js";
 import { t } from "../../web/page/i18n.js";
-import { Lobby } from "../../web/page/lobby.js";
-import { UNNAMED } from "../../web/page/state/companion.js";
+import { UNNAMED } from "../../web/page/state/extension.js";
 import { focus } from "../../web/page/ui/render.js";
 import { ApiError } from "./client/api.js";
 import { fileStore } from "./client/attachments.js";
@@ -18,7 +17,7 @@ import { lobbyParts } from "./ui/join.js";
 import { showCallEnd, showFailure } from "./ui/outcome.js";
 import { clearScreen } from "./ui/shell.js";
 
-/** @import { Failure } from "../../web/page/state/model/model.js" */
+/** @import { Failure } from "../../web/page/state/extension.js" */
 /** @import { MeetingContext } from "./state/context.js" */
 
 /** In ms: how long an instant meeting waits to learn the nearest region. */
@@ -118,7 +117,7 @@ function createLobby({ session }) {
 /**
  * @param {Entrance} entrance
  * @param {string} name
- * @returns {Promise<import("../../web/page/lobby.js").Admission | null>} null if the user gave up or was refused
+ * @returns {Promise<import("../../web/page/extension.js").Admission | null>} null if the user gave up or was refused
  */
 async function admit(entrance, name) {
   const { client } = entrance.context;

@@ -1,10 +1,9 @@
 // @ts-check
 // Starts the meeting service's page, and shows the screen for the URL. Navigation never loads another document or
 // script, because the node that served them may have failed since.
-import { supportsEncryption } from "../../web/page/browser/encryption.js";
+import { list } from "../../web/page/client/extension.js";
+import { startPage, supportsEncryption } from "../../web/page/extension.js";
 import { catalogue, t } from "../../web/page/i18n.js";
-import { list } from "../../web/page/client/regions.js";
-import { startPage } from "../../web/page/page.js";
 import { ApiError, MeetingClient, failoverOrder } from "./client/api.js";
 import { isEncrypted, meetingIn, repair } from "./client/links.js";
 import { noteSignIn, takeReturnPath } from "./client/tab.js";

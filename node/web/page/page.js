@@ -1,5 +1,6 @@
 // @ts-check
 // What every entry module does before it shows anything.
+import { guardDrafts } from "./browser/keptdrafts.js";
 import { userLanguage } from "./browser/language.js";
 import { download } from "./catalogue.js";
 import { use } from "./i18n.js";
@@ -13,6 +14,7 @@ export async function startPage() {
   use(language, await download(language));
   document.documentElement.lang = language;
   guardClicks();
+  guardDrafts();
   keepLongPastes();
   dismissPopovers();
 }

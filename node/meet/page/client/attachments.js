@@ -17,7 +17,7 @@ const bodyOf = (response) => new Promise((resolve, reject) => {
 /**
  * @param {import("./api.js").MeetingClient} client
  * @param {import("./api.js").Session} session
- * @returns {import("../../../web/page/client/filetransfer.js").FileStore}
+ * @returns {import("../../../web/page/client/extension.js").FileStore}
  */
 export function fileStore(client, session) {
   const pathOf = (/** @type {string} */ id) => `/m/api/meetings/${client.id}/attachments/${id}`;

@@ -1,6 +1,6 @@
 // @ts-check
 // Measures the connection: a session like that of a call sends a video to a separate room.
-import { Session } from "../../../web/page/client/session.js";
+import { Session } from "../../../web/page/client/extension.js";
 import { sleep } from "../../../web/page/client/sleep.js";
 
 /** @import { MeetingClient } from "./api.js" */
@@ -21,7 +21,7 @@ import { sleep } from "../../../web/page/client/sleep.js";
  * @typedef {object} Setup
  * @property {MeetingClient} client
  * @property {Omit<ConstructorParameters<typeof Session>[0], "token">} nodes
- * @property {(signal: AbortSignal) => import("../../../web/page/media/capture.js").Capture} startVideo
+ * @property {(signal: AbortSignal) => import("../../../web/page/extension.js").Capture} startVideo
  */
 
 /** In ms. After 10 s, a node pauses a camera that nobody watches. */

@@ -8,7 +8,7 @@ const FRAME_INTERVAL = 66;
 
 /**
  * @param {AbortSignal} signal stops it
- * @returns {import("../../../web/page/media/capture.js").Capture}
+ * @returns {import("../../../web/page/extension.js").Capture}
  */
 export function startPattern(signal) {
   const canvas = Object.assign(document.createElement("canvas"), SIZE); // it never enters the document

@@ -1,13 +1,13 @@
 // @ts-check
 // The way into one meeting: what a visitor is told beforehand, the request to join, and the wait for admission.
-import { KeyVersion, Reason } from "../../../web/page/client/messages.js";
+import { KeyVersion, Reason } from "../../../web/page/client/extension.js";
 import { sleep } from "../../../web/page/client/sleep.js";
 import { language, t } from "../../../web/page/i18n.js";
-import { privacyNotices } from "../../../web/page/state/privacy.js";
+import { privacyNotices } from "../../../web/page/state/extension.js";
 import { Store } from "../../../web/page/state/store.js";
 import { POLL_INTERVAL, POLL_TIMEOUT, codeOf, isTransient } from "../client/api.js";
 
-/** @import { Failure } from "../../../web/page/state/model/model.js" */
+/** @import { Failure } from "../../../web/page/state/extension.js" */
 
 /**
  * @typedef {object} State
@@ -129,7 +129,7 @@ export class Entrance extends Store {
   /**
    * Asks for a new token after an outage. Unlike a click on Join, this never reopens a meeting that a host has ended.
    * @param {Visitor} visitor
-   * @returns {Promise<import("../../../web/page/media/controller.js").Renewal>}
+   * @returns {Promise<import("../../../web/page/extension.js").Renewal>}
    */
   async reenter(visitor) {
     const body = { ...this.#request(visitor), name: this.#newName || visitor.name, returning: true };

@@ -31,7 +31,7 @@ export class Feed {
 
   /**
    * @param {import("../client/api.js").MeetingClient} client
-   * @param {import("../../../web/page/state/callstore.js").CallStore} call
+   * @param {import("../../../web/page/state/extension.js").CallStore} call
    * @param {Reader<Response>} reader
    */
   constructor(client, call, reader) {

@@ -44,7 +44,7 @@ const transcription = ({ "spoken-language": language, "transcript-on": transcrip
 
 /**
  * @param {import("./moderation.js").Status} status
- * @param {import("../../../web/page/state/transcript.js").Status} speech
+ * @param {import("../../../web/page/state/extension.js").Status} speech
  * @returns {Partial<Values>} without subtitles, the server has no language
  */
 export const reportedValues = (status, { state, transcript, minutes, language = "" }) => ({

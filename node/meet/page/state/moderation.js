@@ -1,9 +1,8 @@
 // @ts-check
 // What hosts and co-hosts know about the running meeting, and their requests.
 import { t } from "../../../web/page/i18n.js";
+import { confirmDecision, cue, decideOnKeys, notify, ring } from "../../../web/page/state/extension.js";
 import { Feedback } from "../../../web/page/state/feedback.js";
-import { confirmDecision, decideOnKeys } from "../../../web/page/state/keydecisions.js";
-import { cue, notify, ring } from "../../../web/page/state/notices.js";
 import { Store } from "../../../web/page/state/store.js";
 import { Feed } from "./feed.js";
 import { titleOf } from "./format.js";
@@ -12,8 +11,8 @@ import { HostControls, reportedValues } from "./hostcontrols.js";
 import { offersFor } from "./offers.js";
 import { describeRestrictions, hasNewKnock } from "./waitingroom.js";
 
-/** @import { Participant } from "../../../web/page/client/participant.js" */
-/** @import { CallState } from "../../../web/page/state/call.js" */
+/** @import { Participant } from "../../../web/page/client/extension.js" */
+/** @import { CallState } from "../../../web/page/state/extension.js" */
 /** @import { Visitor } from "./waitingroom.js" */
 
 /**
@@ -77,7 +76,7 @@ export class Moderation extends Store {
 
   /**
    * @param {import("./context.js").MeetingContext} context
-   * @param {import("../../../web/page/state/callstore.js").CallStore} call
+   * @param {import("../../../web/page/state/extension.js").CallStore} call
    * @param {() => boolean} [inGroups] whether groups are open
    */
   constructor(context, call, inGroups = () => false) {

@@ -1,10 +1,9 @@
 // @ts-check
 // Names that change during a call: a guest corrects their own, and a host or co-host names a phone caller.
 import { t } from "../../../web/page/i18n.js";
-import { SMALL_MEETING_LIMIT, notify } from "../../../web/page/state/notices.js";
+import { SMALL_MEETING_LIMIT, notify } from "../../../web/page/state/extension.js";
 
-/** @import { Participant } from "../../../web/page/client/participant.js" */
-/** @import { Room } from "../../../web/page/client/session.js" */
+/** @import { Participant, Room } from "../../../web/page/client/extension.js" */
 
 /** In characters, as on the server. */
 export const NAME_LIMIT = 60;
@@ -40,7 +39,7 @@ export class Naming {
 
   /**
    * @param {import("../client/api.js").MeetingClient} client
-   * @param {import("../../../web/page/state/callstore.js").CallStore} call
+   * @param {import("../../../web/page/state/extension.js").CallStore} call
    * @param {(name: string) => void} renamed receives the user's new name, as the server has cleaned it
    */
   constructor(client, call, renamed) {

@@ -1,10 +1,9 @@
 // @ts-check
 // What a host or co-host may do to a participant. The server checks each request again.
-import { Source } from "../../../web/page/client/messages.js";
-import { mayPublish, microphoneOff } from "../../../web/page/client/participant.js";
-import { hasRoomMicrophone } from "../../../web/page/state/roommicrophone.js";
+import { Source, mayPublish, microphoneOff } from "../../../web/page/client/extension.js";
+import { hasRoomMicrophone } from "../../../web/page/state/extension.js";
 
-/** @import { Participant } from "../../../web/page/client/participant.js" */
+/** @import { Participant } from "../../../web/page/client/extension.js" */
 
 /**
  * @typedef {object} Offer

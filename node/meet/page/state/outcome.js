@@ -1,6 +1,6 @@
 // @ts-check
 // Why a user is not in a meeting, and what they can do next.
-import { Reason } from "../../../web/page/client/messages.js";
+import { Reason } from "../../../web/page/client/extension.js";
 import { failure, t } from "../../../web/page/i18n.js";
 import { codeOf } from "../client/api.js";
 

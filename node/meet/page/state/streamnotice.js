@@ -1,25 +1,27 @@
 // @ts-check
 // Tells the call whether its room's recording is a live stream, which the room itself does not say.
-import { Feed } from "./feed.js";
+import { markStreamed } from "../../../web/page/state/extension.js";
+import { announcedInCall, initialInCall, loopInCall, pollInCall, updateCall } from "./loop/incall.js";
+
+/** @import { CallIO, InCall } from "./loop/incall.js" */
 
 /**
- * @param {import("../client/api.js").MeetingClient} client
- * @param {import("../../../web/page/state/callstore.js").CallStore} call
- * @returns {Feed<{streaming?: boolean}>} to be woken when the server announces a change
+ * @param {InCall} state
+ * @param {{streaming?: boolean}} notices
  */
-export function followStream(client, call) {
-  /** @param {boolean} streamed */
-  const show = (streamed) => {
-    const changed = streamed !== Boolean(call.state.meeting.streamed);
-    if (changed) call.update(({ meeting }) => { meeting.streamed = streamed; });
-  };
-  /** @type {Feed<{streaming?: boolean}>} */
-  const feed = new Feed(client, call, {
-    route: () => (call.state.room.recording ? "/notices" : ""),
-    watching: () => false,
-    receive: ({ streaming = false }) => show(streaming),
-  });
-  call.subscribe(({ room }) => room.recording || show(false));
-  feed.start();
-  return feed;
+function show(state, { streaming = false }) {
+  if (streaming !== Boolean(state.call.meeting.streamed)) updateCall(state, markStreamed, streaming);
 }
+
+/** @param {InCall} state */
+function readNotices(state) {
+  const { recording } = state.call.room;
+  pollInCall(state, "notices", { route: recording ? "/notices" : "", received: show });
+  if (!recording) show(state, {});
+}
+
+/** @param {InCall} state */
+export const noticesAnnounced = (state) => announcedInCall(state, "notices");
+
+/** @param {CallIO} io */
+export const followStream = (io) => loopInCall(initialInCall(io.call), { io, reconcilers: [readNotices] });

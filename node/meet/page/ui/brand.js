@@ -1,8 +1,8 @@
 // @ts-check
 // The organisation's name, logo, colour, backgrounds and links.
 import { catalogue, t } from "../../../web/page/i18n.js";
-import { backgrounds } from "../../../web/page/media/effects/backgrounds.js";
 import { h } from "../../../web/page/ui/elements.js";
+import { backgrounds } from "../../../web/page/ui/extension.js";
 import { icon } from "../../../web/page/ui/widgets.js";
 import { ownStatement, statementOf } from "../state/accessibility.js";
 import { ACCESSIBILITY, HOME } from "../state/context.js";

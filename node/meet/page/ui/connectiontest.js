@@ -13,7 +13,7 @@ import { ConnectionTest } from "../state/connectiontest.js";
 
 /**
  * @param {import("../client/api.js").MeetingClient} client
- * @param {import("../../../web/page/lobby.js").Lobby} lobby
+ * @param {import("../../../web/page/extension.js").Lobby} lobby
  */
 export function openConnectionTest(client, lobby) {
   const test = new ConnectionTest(), feedback = new Feedback();

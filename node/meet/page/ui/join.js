@@ -9,13 +9,13 @@ import { openConnectionTest } from "./connectiontest.js";
 import { dialIn, encryptionLine } from "./invitation.js";
 import { scheduleLines } from "./schedule.js";
 
-/** @import { Lobby } from "../../../web/page/lobby.js" */
+/** @import { Lobby } from "../../../web/page/extension.js" */
 /** @import { Entrance } from "../state/entrance.js" */
 
 /**
  * @param {Entrance} entrance
  * @param {Lobby} lobby
- * @returns {import("../../../web/page/ui/lobby.js").LobbyParts}
+ * @returns {import("../../../web/page/ui/extension.js").LobbyParts}
  */
 export function lobbyParts(entrance, lobby) {
   const { context, state: { notice, waitingFor } } = entrance;

@@ -1,9 +1,9 @@
 // @ts-check
 // The choice of the page's language.
-import { memory } from "../../../web/page/browser/storage.js";
 import { LANGUAGES } from "../../../web/page/browser/language.js";
+import { memory } from "../../../web/page/browser/storage.js";
 import { language, t } from "../../../web/page/i18n.js";
-import { capital } from "../../../web/page/state/names.js";
+import { capital } from "../../../web/page/state/extension.js";
 import { openDialog } from "../../../web/page/ui/dialogs.js";
 import { memo } from "../../../web/page/ui/elements.js";
 import { box, button } from "../../../web/page/ui/widgets.js";

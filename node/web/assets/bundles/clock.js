@@ -1,1 +1,1 @@
-(()=>{onmessage=({data})=>setTimeout(()=>postMessage(0),data);})();
+"use strict";(()=>{onmessage=({data})=>setTimeout(()=>postMessage(0),data);})();

@@ -14,11 +14,29 @@ const guarded = (storage) => ({
   /**
    * @param {string} key
    * @param {string} value
+   * @returns {boolean} whether it is stored
    */
   set(key, value) {
     try {
       storage().setItem(`maille.${key}`, value);
+      return true;
+    } catch {
+      return false;
+    }
+  },
+  /** @param {string} key */
+  remove(key) {
+    try {
+      storage().removeItem(`maille.${key}`);
     } catch { /* see above */ }
+  },
+  /** @returns {string[]} */
+  keys() {
+    try {
+      return Object.keys(storage()).flatMap((key) => key.match(/^maille\.(.*)/s)?.[1] ?? []);
+    } catch {
+      return [];
+    }
   },
 });
 

@@ -1,7 +1,8 @@
 // @ts-check
-// How a transition of the call asks for something outside the state, and so stays pure.
+// How a transition asks for something outside the state, and so stays pure.
 
 /** @import { CallState, Effect } from "./call.js" */
+/** @import { Stepped } from "./loop.js" */
 
 /**
  * Asks for an effect, which is carried out once the step is complete.
@@ -14,7 +15,7 @@ export function emit(state, effect) {
 
 /**
  * Asks for another step at a time. The request only lasts until the next step, so a reconciler must repeat it.
- * @param {CallState} state
+ * @param {Stepped<unknown>} state
  * @param {number} time on the clock of state.now
  */
 export function wakeAt(state, time) {
@@ -23,7 +24,7 @@ export function wakeAt(state, time) {
 
 /**
  * Reports whether a time has come. If not, it calls wakeAt.
- * @param {CallState} state
+ * @param {Stepped<unknown>} state
  * @param {number} time on the clock of state.now
  */
 export function isDue(state, time) {

@@ -42,17 +42,22 @@ export function openDialog(title, view, props, escape) {
   return dialog;
 }
 
+/** @param {string[]} sentences */
+const pendingList = (sentences) => sentences.length > 0
+  && h("ul", { id: "pending", class: "alert pending" }, sentences.map((text) => h("li", { key: text }, text)));
+
 /**
  * Asks before an action that cannot be undone. The focus starts on "Cancel".
  * @param {string} question
  * @param {string} consequence
  * @param {string} verb
+ * @param {() => string[]} [pending] is a view: a sentence for each thing that is unfinished, and that the action would end
  * @returns {Promise<boolean>}
  */
-export function confirmed(question, consequence, verb) {
+export function confirmed(question, consequence, verb, pending = () => []) {
   let agreed = false;
   const { signal } = openDialog(question, ({ close }) => [
-    h("p", { id: "consequence" }, consequence),
+    h("div", { id: "consequence", class: "stack" }, h("p", {}, consequence), pendingList(pending())),
     box("row end",
       button(t("cancel"), { id: "confirm-no" }, close),
       button(verb, { id: "confirm-yes", class: "destructive" }, () => {

@@ -1,14 +1,12 @@
 // @ts-check
 // What stays of the groups in this tab: the chat of each group that the user has left, and the hosts' messages to all
 // groups. The nodes keep neither.
-import { serverTime } from "../../../../web/page/client/servertime.js";
+import { serverTime } from "../../../../web/page/client/extension.js";
 import { t } from "../../../../web/page/i18n.js";
-import { addAnnouncement } from "../../../../web/page/state/chat.js";
-import { cue, notify } from "../../../../web/page/state/notices.js";
+import { addAnnouncement, cue, notify } from "../../../../web/page/state/extension.js";
 import { Store } from "../../../../web/page/state/store.js";
 
-/** @import { CallState } from "../../../../web/page/state/call.js" */
-/** @import { Message } from "../../../../web/page/state/chat.js" */
+/** @import { CallState, Message } from "../../../../web/page/state/extension.js" */
 
 /**
  * @typedef {{room: string, title: string, messages: Message[]}} KeptChat
@@ -62,7 +60,7 @@ export class Debrief extends Store {
   #memory;
 
   /**
-   * @param {import("../../../../web/page/state/callstore.js").CallStore} call
+   * @param {import("../../../../web/page/state/extension.js").CallStore} call
    * @param {(room: string) => string | undefined} titleOf returns the name of a room's group
    * @param {{get: (key: string) => string | null, set: (key: string, value: string) => void}} memory
    */

@@ -2,11 +2,8 @@
 // Breakout groups during a call. The server moves the participants, so this only shows the groups and sends requests.
 import { tabMemory } from "../../../../web/page/browser/storage.js";
 import { t } from "../../../../web/page/i18n.js";
-import { limitCompanion } from "../../../../web/page/state/companion.js";
+import { closePanel, cue, isCompanion, limitCompanion, notify } from "../../../../web/page/state/extension.js";
 import { Feedback } from "../../../../web/page/state/feedback.js";
-import { cue, notify } from "../../../../web/page/state/notices.js";
-import { closePanel } from "../../../../web/page/state/panels.js";
-import { isCompanion } from "../../../../web/page/state/silence.js";
 import { Store } from "../../../../web/page/state/store.js";
 import { Feed } from "../feed.js";
 import { Countdown } from "./countdown.js";
@@ -70,7 +67,7 @@ export class Groups extends Store {
 
   /**
    * @param {import("../../client/api.js").MeetingClient} client
-   * @param {import("../../../../web/page/state/callstore.js").CallStore} call
+   * @param {import("../../../../web/page/state/extension.js").CallStore} call
    */
   constructor(client, call) {
     const overview = { groups: [], own: "", may_choose: false, left_ms: 0 };

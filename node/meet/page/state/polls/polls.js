@@ -2,8 +2,7 @@
 // Polls and votes during a call: the one that was opened last, and the notice that leads to it.
 import { tabMemory } from "../../../../web/page/browser/storage.js";
 import { t } from "../../../../web/page/i18n.js";
-import { cue } from "../../../../web/page/state/notices.js";
-import { closePanel } from "../../../../web/page/state/panels.js";
+import { closePanel, cue } from "../../../../web/page/state/extension.js";
 import { Store } from "../../../../web/page/state/store.js";
 import { Feed } from "../feed.js";
 import { Agenda, setPolls } from "./agenda.js";
@@ -56,7 +55,7 @@ export class Polls extends Store {
 
   /**
    * @param {import("../../client/api.js").MeetingClient} client
-   * @param {import("../../../../web/page/state/callstore.js").CallStore} call
+   * @param {import("../../../../web/page/state/extension.js").CallStore} call
    * @param {Pick<import("../groups/groups.js").Groups, "open" | "own">} groups
    */
   constructor(client, call, groups) {

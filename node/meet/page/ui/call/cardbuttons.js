@@ -1,9 +1,9 @@
 // @ts-check
 // The buttons of the cards that the service shows above the tiles.
-import { openPanel } from "../../../../web/page/state/panels.js";
+import { openPanel } from "../../../../web/page/state/extension.js";
 import { actionButton, button } from "../../../../web/page/ui/widgets.js";
 
-/** @import { CallStore } from "../../../../web/page/state/callstore.js" */
+/** @import { CallStore } from "../../../../web/page/state/extension.js" */
 /** @import { Feedback } from "../../../../web/page/state/feedback.js" */
 /** @import { View } from "../../../../web/page/ui/elements.js" */
 /** @import { ButtonProps } from "../../../../web/page/ui/widgets.js" */
@@ -35,7 +35,7 @@ export const cardAction = ({ call, feedback }, panel, label, props, action) =>
  * Makes a button the main control of its card.
  * @param {string} label
  * @param {View} control
- * @returns {import("../../../../web/page/ui/call/cards.js").Card["answer"]}
+ * @returns {import("../../../../web/page/ui/extension.js").Card["answer"]}
  */
 export const answerOf = (label, { props }) =>
   ({ label, run: () => props.onclick?.(undefined), subject: String(props["data-subject"] ?? "") });

@@ -1,7 +1,7 @@
 // @ts-check
 // The host controls that apply to the whole meeting: recording, access, subtitles, and ending it.
 import { t } from "../../../../web/page/i18n.js";
-import { languageMenu } from "../../../../web/page/state/spokenlanguage.js";
+import { languageMenu } from "../../../../web/page/state/extension.js";
 import { confirmed } from "../../../../web/page/ui/dialogs.js";
 import { h, memo } from "../../../../web/page/ui/elements.js";
 import { fold, returnFocus } from "../../../../web/page/ui/popovers.js";

@@ -48,8 +48,8 @@ function removedList(moderation) {
 
 /**
  * @param {Moderation} moderation
- * @param {import("../../../../web/page/client/participant.js").Participant} participant
- * @returns {import("../../../../web/page/ui/call/people.js").Action[]}
+ * @param {import("../../../../web/page/client/extension.js").Participant} participant
+ * @returns {import("../../../../web/page/ui/extension.js").Action[]}
  */
 export const participantActions = (moderation, participant) => moderation.offersFor(participant).map((offer) => {
   const { name } = participant, danger = offer.name === "remove";
@@ -62,7 +62,7 @@ export const participantActions = (moderation, participant) => moderation.offers
 
 /**
  * @param {Moderation} moderation
- * @returns {import("../../../../web/page/ui/call/cards.js").Card}
+ * @returns {import("../../../../web/page/ui/extension.js").Card}
  */
 export const interruptionCard = (moderation) => ({
   id: "recording-interrupted", level: "act", live: { role: "alert" },

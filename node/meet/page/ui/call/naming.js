@@ -4,18 +4,16 @@ import { t } from "../../../../web/page/i18n.js";
 import { Feedback } from "../../../../web/page/state/feedback.js";
 import { openDialog } from "../../../../web/page/ui/dialogs.js";
 import { h } from "../../../../web/page/ui/elements.js";
-import {
-  actionForm, box, button, feedbackArea, field, hint, submitButton,
-} from "../../../../web/page/ui/widgets.js";
+import { actionForm, box, button, feedbackArea, field, hint, submitButton } from "../../../../web/page/ui/widgets.js";
 import { NAME_LIMIT, namingOffer } from "../../state/naming.js";
 
-/** @import { Participant } from "../../../../web/page/client/participant.js" */
+/** @import { Participant } from "../../../../web/page/client/extension.js" */
 /** @import { Naming } from "../../state/naming.js" */
 
 /**
  * @param {Naming} naming
  * @param {Participant} participant
- * @returns {import("../../../../web/page/ui/call/people.js").Action[]}
+ * @returns {import("../../../../web/page/ui/extension.js").Action[]}
  */
 export function namingActions(naming, participant) {
   const { call, client } = naming, offer = namingOffer(call.state.room.self, participant);

@@ -18,7 +18,7 @@ import { waitingCard } from "./waitingroom.js";
  * @param {import("../../state/moderation.js").Moderation} moderation
  * @param {import("../../state/groups/groups.js").Groups} groups
  * @param {import("../../state/polls/polls.js").Polls} polls
- * @returns {import("../../../../web/page/ui/call/screen.js").CallParts}
+ * @returns {import("../../../../web/page/ui/extension.js").CallParts}
  */
 export function callParts(moderation, groups, polls) {
   const { moderates, context: { client } } = moderation;

@@ -55,7 +55,7 @@ function askDestination(moderation, servers) {
 
 /**
  * @param {Moderation} moderation
- * @returns {import("../../../../web/page/ui/call/cards.js").Card}
+ * @returns {import("../../../../web/page/ui/extension.js").Card}
  */
 export function streamCard(moderation) {
   const { call, streamWarning: warning } = moderation;

@@ -1,7 +1,7 @@
 // @ts-check
 // The hosts' view of the waiting room: its list among the participants, and the card that draws attention to it.
 import { t } from "../../../../web/page/i18n.js";
-import { openPanel } from "../../../../web/page/state/panels.js";
+import { openPanel } from "../../../../web/page/state/extension.js";
 import { h } from "../../../../web/page/ui/elements.js";
 import { focus } from "../../../../web/page/ui/render.js";
 import { actionButton, box, button, heading, hint } from "../../../../web/page/ui/widgets.js";
@@ -15,7 +15,7 @@ const TITLE_ID = "waiting-title";
 
 /**
  * @param {Moderation} moderation
- * @returns {import("../../../../web/page/ui/call/cards.js").Card}
+ * @returns {import("../../../../web/page/ui/extension.js").Card}
  */
 export function waitingCard(moderation) {
   const { waiting } = moderation.state.status, first = knocking(waiting).at(0), label = t("admit");

@@ -1,14 +1,14 @@
 // @ts-check
 // The cards above the tiles while groups are open: where the user is, and who needs a host.
 import { t } from "../../../../web/page/i18n.js";
-import { isCompanion } from "../../../../web/page/state/silence.js";
+import { isCompanion } from "../../../../web/page/state/extension.js";
 import { h } from "../../../../web/page/ui/elements.js";
 import { button } from "../../../../web/page/ui/widgets.js";
 import { formatDuration } from "../../state/format.js";
 import { GROUPS_PANEL } from "../../state/groups/groups.js";
 import { answerOf, cardAction, panelButton } from "../call/cardbuttons.js";
 
-/** @import { Card } from "../../../../web/page/ui/call/cards.js" */
+/** @import { Card } from "../../../../web/page/ui/extension.js" */
 /** @import { Groups } from "../../state/groups/groups.js" */
 
 /** The latecomers whom a card names. */

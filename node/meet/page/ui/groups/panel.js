@@ -1,8 +1,7 @@
 // @ts-check
 // The side panel of the groups: the planner before they open, and then the board.
-import { clearNotice } from "../../../../web/page/ui/call/encryption.js";
-import { panelToggle, sidePanel } from "../../../../web/page/ui/call/panel.js";
 import { memo } from "../../../../web/page/ui/elements.js";
+import { clearNotice, panelToggle, sidePanel } from "../../../../web/page/ui/extension.js";
 import { box, feedbackArea } from "../../../../web/page/ui/widgets.js";
 import { GROUPS_PANEL } from "../../state/groups/groups.js";
 import { board } from "./board.js";

@@ -1,8 +1,7 @@
 // @ts-check
 // The side panel of polls and votes, and the card that leads to it.
-import { clearNotice } from "../../../../web/page/ui/call/encryption.js";
-import { panelToggle, sidePanel } from "../../../../web/page/ui/call/panel.js";
 import { memo } from "../../../../web/page/ui/elements.js";
+import { clearNotice, panelToggle, sidePanel } from "../../../../web/page/ui/extension.js";
 import { box, feedbackArea } from "../../../../web/page/ui/widgets.js";
 import { POLLS_PANEL } from "../../state/polls/polls.js";
 import { answerOf, panelButton } from "../call/cardbuttons.js";
@@ -28,7 +27,7 @@ export function pollsPanel(polls) {
 
 /**
  * @param {Polls} polls
- * @returns {import("../../../../web/page/ui/call/cards.js").Card}
+ * @returns {import("../../../../web/page/ui/extension.js").Card}
  */
 export function pollCard({ call, notice }) {
   const { text = "", label = "", level = "info" } = notice ?? {};

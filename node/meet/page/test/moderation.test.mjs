@@ -1,0 +1,246 @@
+// The service's state around a call: admission, the feeds, and what hosts see and may do.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ApiError } from "../client/api.js";
+import { Entrance } from "../state/entrance.js";
+import { Feed } from "../state/feed.js";
+import { Moderation } from "../state/moderation.js";
+import { offersFor } from "../state/offers.js";
+import { describeRestrictions, describeWaiting } from "../state/waitingroom.js";
+import { Attribute, Kind, Reason } from "../../../web/page/client/messages.js";
+import { participantOf } from "../../../web/page/client/participant.js";
+import { setTranscription } from "../../../web/page/state/subtitles.js";
+import { strings } from "../../../../bench/e2e/lib/texts.mjs";
+import { role, startCall } from "./meetcall.mjs";
+import { crowd, info } from "../../../../bench/e2e/test/pagecall.mjs";
+
+const { en } = strings;
+const ADA = { id: "a", name: "Ada", role: "guest" }, HELD = { id: "h", name: "Hal", role: "user", held: true };
+
+async function startModeration(t, self = role("host"), others = undefined) {
+  const world = startCall(t, self, others);
+  const status = { meeting: world.context.meeting, locked: false, screen_share: true, waiting: [] };
+  world.client.routes["/state"] = status;
+  const moderation = new Moderation(world.context, world.call);
+  await world.pass();
+  return { ...world, status, moderation };
+}
+
+test("a visitor waits through an outage until they are admitted", async (t) => {
+  const { client, context, pass } = startCall(t), entrance = new Entrance(context), reasons = [];
+  const answers = [{ reason: "approval", no_host: true }, new ApiError("unreachable"), { held: true }, { token: "T" }];
+  client.routes["/join"] = () => answers.shift();
+  const entered = entrance.enter({ name: "Ada", tab: "1" });
+  for (const ms of [0, 2000, 2000, 2000]) {
+    await pass(ms);
+    reasons.push(entrance.state.waitingFor);
+  }
+  assert.deepEqual(reasons, ["no_host", "offline", "held", ""]);
+  assert.deepEqual(await entered, { token: "T", waited: true });
+  assert.deepEqual(client.takePosts().map(([, body]) => body.waiting), [undefined, true, true, true]);
+});
+
+test("a visitor who stops waiting leaves the hosts' list", async (t) => {
+  const { client, context, pass } = startCall(t), entrance = new Entrance(context);
+  client.routes["/join"] = { reason: "approval" };
+  const entered = entrance.enter({ name: "Ada", tab: "1" });
+  await pass();
+  entrance.stopWaiting();
+  assert.equal((await entered).token, undefined);
+  entrance.withdraw();
+  assert.deepEqual(client.takePosts().map(([route]) => route), ["/join", "/leave"]);
+});
+
+test("a removal can mean the waiting room, or a sign-out", async (t) => {
+  const { client, context } = startCall(t), entrance = new Entrance({ ...context, meeting: { path: "", user: "u" } });
+  const removed = { kind: "left", text: String(Reason.PARTICIPANT_REMOVED) }, causes = [];
+  for (const opened of [{ held: true }, {}, { user: "u" }, new ApiError("removed")]) {
+    client.routes["/open"] = opened;
+    causes.push(await entrance.explainEnd(removed));
+  }
+  assert.deepEqual(causes, ["held", { kind: "error_signed_out", text: "signed_out" }, removed, removed]);
+});
+
+function startFeed(t, others) {
+  const world = startCall(t, {}, others), received = [];
+  const feed = new Feed(world.client, world.call, {
+    route: () => "/x", watching: () => world.call.state.panel !== "", receive: (response) => received.push(response),
+  });
+  world.client.routes["/x"] = 1;
+  feed.start(() => 1);
+  return { ...world, feed, received, reads: (ms) => world.pass(ms).then(() => world.client.takeReads().length) };
+}
+
+test("a feed reads rarely, often while it is watched, and never during an outage", async (t) => {
+  const { call, reads } = startFeed(t);
+  assert.deepEqual([await reads(29_000), await reads(1000)], [1, 1]);
+  call.update((state) => { state.panel = "chat"; });
+  assert.equal(await reads(4500), 3);
+  call.report({ recovering: true });
+  assert.equal(await reads(10_000), 0);
+  call.report({ recovering: false });
+  assert.equal(await reads(100), 1);
+});
+
+test("a crowd spreads its reads after an announcement, and repeats them once", async (t) => {
+  const { feed, reads } = startFeed(t, crowd(999));
+  await reads();
+  feed.wake();
+  assert.deepEqual([await reads(400), await reads(100), await reads(2000), await reads(20_000)], [0, 1, 1, 0]);
+});
+
+test("a late response does not undo a newer one", async (t) => {
+  const { client, feed, received, pass } = startFeed(t), answers = [];
+  await pass();
+  client.routes["/x"] = () => new Promise((resolve) => { answers.push(resolve); });
+  const both = [feed.refresh(), feed.refresh()];
+  answers[1]("new");
+  await pass();
+  answers[0]("old");
+  await Promise.all(both);
+  assert.deepEqual(received, [1, "new"]);
+});
+
+test("who may do what to a participant", () => {
+  const offers = (self, other, separatesVoices = false) => {
+    const me = participantOf(info("me", self)), participant = other ? participantOf(info("ada", other)) : me;
+    return offersFor(me, participant, separatesVoices).map(({ name }) => name).join(" ");
+  };
+  const host = role("host"), cohost = role("cohost"), raised = { attributes: { [Attribute.HAND]: "2026-01-01" } };
+  const presenter = { attributes: { ...cohost.attributes, [Attribute.WEBINAR]: "presenter" } };
+  assert.equal(offers({}, { open: true }), "");
+  assert.equal(offers({ ...host, open: true }, undefined, true), "markShared makeInterpreter");
+  assert.equal(offers(host, { open: true, ...raised }),
+    "muteOne lowerOne makeInterpreter forbidScreen promote hold remove");
+  assert.equal(offers(host, cohost), "makeInterpreter demote hold remove");
+  assert.equal(offers(host, { kind: Kind.SIP }), "hold remove");
+  for (const [self, other] of [[host, host], [cohost, host], [cohost, cohost]]) {
+    assert.equal(offers(self, { open: true, ...other }), "muteOne makeInterpreter");
+  }
+  assert.equal(offers(presenter, { permission: { canPublish: false } }), "makeInterpreter giveFloor hold remove");
+  assert.equal(offers(presenter, {}), "makeInterpreter takeFloor forbidScreen hold remove");
+  assert.equal(offers(presenter, { attributes: { [Attribute.INTERPRETER]: "true" } }),
+    "unmakeInterpreter forbidScreen hold remove");
+});
+
+test("the waiting room rings once for each visitor, and names nobody who was sent out", async (t) => {
+  const { status, pass, takeTones } = await startModeration(t), tones = [];
+  for (const waiting of [[HELD], [HELD, ADA], [HELD, ADA]]) {
+    status.waiting = waiting;
+    await pass(2000);
+    tones.push(takeTones());
+  }
+  assert.deepEqual(tones, [[], ["knock"], []]);
+  assert.deepEqual([[], [HELD], [HELD, ADA]].map((waiting) => describeWaiting(waiting).match(/Ada|Hal|\d/g)),
+    [null, ["1"], ["Ada", "1"]]);
+  assert.equal(describeRestrictions({ waiting: [ADA] }), "");
+  assert.equal(describeRestrictions({ waiting: [HELD], locked: true, screening: true }),
+    `${en.restrictionLock} ${en.restrictionOut} ${en.restrictionEnd}`);
+});
+
+test("only a host or co-host reads the status and keeps the waiting room", async (t) => {
+  const { call, client, status, moderation, pass } = await startModeration(t, {});
+  status.waiting = [ADA];
+  await pass(40_000);
+  assert.deepEqual(client.takeReads(), []);
+  call.change("me", role("cohost"));
+  await pass(100);
+  assert.deepEqual([call.notices, moderation.state.status.waiting], [[en.youAreCohost], [ADA]]);
+  call.change("me", {});
+  assert.deepEqual([call.notices, moderation.state.status.waiting], [[en.youAreNotCohost], []]);
+});
+
+test("an interrupted recording is reported once, unless it ended before the call", async (t) => {
+  const { call, client, context, pass, takeTones } = startCall(t, role("host"));
+  const status = client.routes["/state"] = { meeting: context.meeting, waiting: [], interrupted_recording: "old" };
+  const moderation = new Moderation(context, call);
+  async function report(id) {
+    status.interrupted_recording = id;
+    await pass(2000);
+    return [moderation.state.interruption, ...takeTones()].join(" ");
+  }
+  assert.deepEqual([await report("old"), await report("a"), await report("a")], ["", "a chime", "a"]);
+  moderation.dismissInterruption();
+  assert.deepEqual([await report("a"), await report("b"), await report(undefined)], ["", "b chime", ""]);
+});
+
+test("a switch keeps the user's choice while the server lags, and returns if the server refuses", async (t) => {
+  const { client, status, moderation: { controls }, pass } = await startModeration(t);
+  await controls.change("lock", true);
+  await pass(2000);
+  assert.equal(controls.state.shown.lock, true);
+  for (const locked of [true, false]) {
+    status.locked = locked;
+    await pass(2000);
+    assert.equal(controls.state.shown.lock, locked);
+  }
+  client.routes["/lock"] = new ApiError("host_only");
+  await controls.change("lock", true);
+  assert.deepEqual([controls.state.shown.lock, controls.feedback.state.error], [false, en.error_host_only]);
+});
+
+test("a switch that is turned on and off in quick succession ends off", async (t) => {
+  const { client, status, moderation: { controls }, pass } = await startModeration(t);
+  client.routes["/lock"] = ({ on }) => new Promise((resolve) => {
+    status.locked = on;
+    setTimeout(resolve, 1500);
+  });
+  controls.change("lock", true);
+  await pass(1000);
+  controls.change("lock", false);
+  await pass(5000);
+  assert.deepEqual([client.takePosts().map(([, { on }]) => on), controls.state.shown.lock], [[true, false], false]);
+});
+
+test("minutes bring a transcript and subtitles, in the language chosen before", async (t) => {
+  const { call, client, moderation: { controls } } = await startModeration(t);
+  await controls.change("spoken-language", "fr");
+  await controls.change("minutes-on", true);
+  assert.deepEqual(client.takePosts(),
+    [["/transcription", { on: true, language: "fr", transcript: true, minutes: true }]]);
+  call.update(setTranscription, { state: "running", language: "fr", transcript: true, minutes: true });
+  await controls.change("transcript-on", false);
+  assert.deepEqual(client.takePosts(),
+    [["/transcription", { on: true, language: "fr", transcript: false, minutes: false }]]);
+  assert.equal(controls.state.shown["subtitles-on"], true);
+});
+
+test("the last host is asked before they abandon anything", async (t) => {
+  const { call, moderation } = await startModeration(t, role("host"), []);
+  const nothingElse = { storing: false, restrictions: "" };
+  assert.equal(moderation.abandonedByLeaving(false), undefined);
+  assert.deepEqual(moderation.abandonedByLeaving(true), nothingElse);
+  call.change("ada");
+  assert.deepEqual(moderation.abandonedByLeaving(false), nothingElse);
+  call.report({ recording: true });
+  assert.equal(moderation.abandonedByLeaving(false).storing, true);
+  call.change("ada", role("cohost"));
+  assert.equal(moderation.abandonedByLeaving(false), undefined);
+});
+
+test("hosts are warned of a stream that fails, or that continues in a closed session", async (t) => {
+  const { call, client, status, moderation, pass } = await startModeration(t);
+  const warningAfter = async (changes) => {
+    Object.assign(status, changes);
+    await pass(2000);
+    return moderation.streamWarning;
+  };
+  call.report({ recording: true });
+  assert.equal(await warningAfter({ stream: { id: "s", state: "live" }, recording: false }), "");
+  client.takePosts();
+  await moderation.toggleRecording();
+  assert.deepEqual(client.takePosts(), [["/recording/start", {}]], "a stream is no recording");
+  call.report({ name: "meeting-1-group-a", recording: false });
+  assert.equal(moderation.abandonedByLeaving(true).storing, true, "the stream outlasts a host who leaves from a group");
+  assert.equal(await warningAfter({ locked: true }), "streamContinues");
+  assert.equal(await warningAfter({ locked: false, waiting: [ADA] }), "");
+  assert.equal(await warningAfter({ waiting: [HELD] }), "streamContinues");
+  const stream = { state: "off", closed: true };
+  assert.equal(await warningAfter({ stream }), "streamContinues", "an application's HLS output");
+  assert.equal(await warningAfter({ stream: { ...stream, paused: true } }), "streamPaused");
+  await moderation.continueStream();
+  assert.deepEqual(client.takePosts(), [["/stream/continue", {}]]);
+  assert.equal(await warningAfter({ stream: { id: "s", state: "failed" } }), "streamFailed");
+  moderation.dismissStreamFailure();
+  assert.equal(moderation.streamWarning, "");
+});

@@ -1,0 +1,47 @@
+// The page's decisions about clicks and time zones.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { instantOf } from "../../../meet/page/state/zones.js";
+import { ClickGuard } from "../ui/clickguard.js";
+
+const HERE = { x: 100, y: 100 }, THERE = { x: 300, y: 100 };
+
+test("a double click or a double tap acts once, unless the control is made for repetition", () => {
+  const clicks = (more, ...series) => {
+    const guard = new ClickGuard();
+    return series.map(([now, count, point = HERE]) => guard.allows(point, { control: "a", count, ...more }, now));
+  };
+  assert.deepEqual(clicks({}, [0, 1], [200, 2], [400, 3], [1500, 1]), [true, false, false, true]);
+  assert.deepEqual(clicks({ repeatable: true }, [0, 1], [200, 2]), [true, true]);
+  assert.deepEqual(clicks({ touch: true }, [0, 1], [200, 1], [300, 1, THERE], [900, 1, THERE]),
+    [true, false, true, true]);
+});
+
+test("a control that has just slid under a resting mouse takes no click", () => {
+  const click = (before, point, now) => {
+    const guard = new ClickGuard();
+    guard.see(HERE, before, 0);
+    guard.see(HERE, "Lise", 1000);
+    return guard.allows(point, { control: "Lise", count: 1 }, now);
+  };
+  assert.equal(click("Karim", HERE, 1200), false);
+  assert.deepEqual([click("Karim", HERE, 1500), click("Karim", THERE, 1200), click("Lise", HERE, 1200)],
+    [true, true, true]);
+});
+
+test("a control that the user has scrolled under the mouse takes a click at once", () => {
+  const guard = new ClickGuard();
+  guard.see(HERE, "Karim", 0);
+  guard.scrolled(1000);
+  for (const [control, now] of [["Karim", 1010], ["Lise", 1110], ["Anna", 1210]]) guard.see(HERE, control, now);
+  assert.equal(guard.allows(HERE, { control: "Anna", count: 1 }, 1300), true);
+  assert.equal(guard.allows(HERE, { control: "Paul", count: 1 }, 2000), false);
+});
+
+test("a meeting's start is converted around a clock change", () => {
+  const utc = (...args) => new Date(instantOf(...args)).toISOString().slice(0, 16);
+  assert.equal(utc("2027-03-28T01:30", "Europe/Paris"), "2027-03-28T00:30");
+  assert.equal(utc("2027-03-28T03:30", "Europe/Paris"), "2027-03-28T01:30");
+  assert.equal(utc("2027-03-22T20:00", "America/Martinique"), "2027-03-23T00:00");
+  assert.equal(instantOf("2027-03-22T10:00", "Mars/Olympus"), NaN);
+});
