@@ -300,8 +300,11 @@ func TestPreparedGroups(t *testing.T) {
 			object{"groups": []object{{"name": "A", "members": []string{member.ID}}}})
 		irene.enters("user").isIn("1")
 
-		_, err := c.Nodes["paris"].Node.Admin().EraseUser(t.Context(), userNamed("Irene"))
+		report, err := c.Nodes["paris"].Node.Admin().EraseUser(t.Context(), userNamed("Irene"))
 		check(t, err)
+		if groups := report.PreparedGroups; len(groups) != 1 || groups[0].Group != "Budget" {
+			t.Errorf("the user's report has the groups %v", groups)
+		}
 		if left := read[groupsReply](host, "groups?people").Plan.Groups[0].Members; len(left) > 0 {
 			t.Errorf("after an erasure, the plan has %v", left)
 		}

@@ -9,6 +9,7 @@ import (
 	"maille/node/feature"
 	"maille/node/files"
 	"maille/node/limits/destination"
+	"maille/node/meet/activity"
 	"maille/node/meet/admission"
 	"maille/node/meet/attachments"
 	"maille/node/meet/attendance"
@@ -133,10 +134,10 @@ func (s *Service) buildRecords(rooms webapi.Rooms) {
 		Offered: s.cfg.On(), RetentionDays: s.cfg.RecordingRetentionDays,
 	}
 	s.files.Open(d.Store)
+	s.activities = []activity.Activity{s.chat, s.attachments, s.files, s.attendance, s.groups, s.polls, s.councils, s.streams}
 	s.desk = &helpdesk.Desk{
 		Directory: s.api.Directory, Users: s.users, SignIn: s.api.Checker.SignIn, History: o.History, Files: o.Files,
-		Attendance: s.attendance, Groups: s.groups, Polls: s.polls, Councils: s.councils,
-		Call: d.Call, Delete: s.remove,
+		Activities: s.activities, Call: d.Call, Delete: s.remove,
 	}
 }
 
@@ -148,14 +149,9 @@ func (s *Service) serve() {
 	s.serveApplications()
 	s.admission.Serve()
 	s.controls.Serve()
-	s.chat.Serve()
-	s.attachments.Serve()
-	s.files.Serve()
-	s.attendance.Serve()
-	s.groups.Serve()
-	s.polls.Serve()
-	s.councils.Serve()
-	s.streams.Serve()
+	for _, a := range s.activities {
+		a.Serve()
+	}
 	current := func() config.Meetings { return d.Config.Current().Meetings }
 	brand.Serve(d.HTTP, current)
 	d.Problems(s.api.Checker.SignIn.Problems)

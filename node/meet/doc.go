@@ -14,7 +14,8 @@
 //   - streaming: the hosts' live stream
 //   - recordings and attendance: what remains of a meeting
 //
-// build.go passes each of them what it uses of the node and of the others. All of them share the webapi.Router.
+// build.go passes each of them what it uses of the node and of the others. All of them share the webapi.Router. Those
+// from chat on implement activity.Activity, by which their data ends, expires, and is exported and erased.
 //
 // The rest of the node calls the service through hooks that are not part of the server API, and that node/build.go
 // connects:

@@ -14,9 +14,9 @@ import (
 // observe passes the events of this node's rooms to the parts of the service.
 func (s *Service) observe(e *livekit.WebhookEvent) {
 	room := e.GetRoom().GetName()
-	hadChat := false
+	leftovers := false
 	if e.Event == events.RoomFinished {
-		hadChat = s.chat.Erase(room)
+		leftovers = s.endActivities(room)
 	}
 	id, ok := directory.MeetingID(room)
 	if !ok {
@@ -34,7 +34,7 @@ func (s *Service) observe(e *livekit.WebhookEvent) {
 	case events.TrackPublished:
 		s.controls.Watch(room)
 	case events.RoomFinished:
-		s.finishIfEmpty(id, e.Room, hadChat)
+		s.finishIfEmpty(id, e.Room, leftovers)
 	}
 }
 
@@ -49,13 +49,13 @@ func (s *Service) noteArrival(id, room string, p *livekit.ParticipantInfo) {
 }
 
 // finishIfEmpty ends a meeting when the last of its rooms has closed.
-func (s *Service) finishIfEmpty(id string, closed *livekit.Room, hadChat bool) {
+func (s *Service) finishIfEmpty(id string, closed *livekit.Room, leftovers bool) {
 	m := s.api.Directory.Get(id)
 	others := slices.DeleteFunc(s.api.RoomsOf(id), func(room string) bool { return room == closed.Name })
 	if m == nil || s.api.AnyOpen(others) {
 		return
 	}
-	if err := s.api.Decisions.Finish(m, closed.Sid, hadChat || s.polls.Held(m)); err != nil {
+	if err := s.api.Decisions.Finish(m, closed.Sid, leftovers); err != nil {
 		s.deps.Log.Warn("the hosts' decisions stay in force after the meeting", "room", closed.Name, "err", err)
 	}
 	s.api.Decisions.Release(id, m)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"maille/node/api"
+	"maille/node/meet/activity"
 	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
 	"maille/node/meet/webapi"
@@ -94,11 +95,18 @@ func (s *Service) remove(ctx context.Context, m *meetpb.Meeting) error {
 		return err
 	}
 	err := s.endRounds(ctx, m.Id, afterAllRounds)
-	s.attendance.Erase(m.Id)
-	s.groups.Erase(m.Id)
-	s.polls.Erase(m.Id)
-	s.councils.Erase(m.Id)
-	return cmp.Or(s.opts.Files.DeleteAll(directory.RoomName(m.Id)), err)
+	for _, a := range s.activities {
+		err = cmp.Or(a.EraseMeeting(m.Id), err)
+	}
+	return err
+}
+
+// endActivities is called for each room that closes, and reports whether any activity has leftovers.
+func (s *Service) endActivities(room string) (leftovers bool) {
+	for _, a := range s.activities {
+		leftovers = a.End(room) || leftovers
+	}
+	return leftovers
 }
 
 // closeRooms releases the decisions of a round that is over, disconnects its participants, and reports whether it
@@ -107,7 +115,7 @@ func (s *Service) closeRooms(ctx context.Context, id string) bool {
 	s.api.Decisions.Release(id, s.api.Directory.Get(id))
 	closed := true
 	for _, room := range slices.Backward(s.api.RoomsOf(id)) { // the main room is last, because its host waits for that
-		s.chat.Erase(room)
+		s.endActivities(room)
 		_, err := api.DeleteRoom.Call(ctx, s.deps.Call, &livekit.DeleteRoomRequest{Room: room})
 		closed = closed && webapi.UnlessGone(err) == nil
 	}
@@ -116,7 +124,7 @@ func (s *Service) closeRooms(ctx context.Context, id string) bool {
 
 // hasRecords reports whether a meeting has files, results or an attendance list, which would be lost with it.
 func (s *Service) hasRecords(id string) bool {
-	return len(s.opts.Files.List(directory.RoomName(id))) > 0 || s.attendance.Exists(id) || s.polls.HasResults(id)
+	return slices.ContainsFunc(s.activities, func(a activity.Activity) bool { return a.DelaysExpiry(id) })
 }
 
 // occupied is controls.Options.Occupied.

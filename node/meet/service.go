@@ -11,6 +11,7 @@ import (
 	"maille/node/document"
 	"maille/node/feature"
 	"maille/node/files"
+	"maille/node/meet/activity"
 	"maille/node/meet/admission"
 	"maille/node/meet/attachments"
 	"maille/node/meet/attendance"
@@ -81,6 +82,7 @@ type Service struct {
 	polls       *polls.Service
 	councils    *council.Service
 	streams     *streaming.Service
+	activities  []activity.Activity // all of the above from chat on
 
 	started time.Time
 	ctx     context.Context // canceled by Close

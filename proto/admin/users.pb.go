@@ -289,11 +289,12 @@ type UserReport struct {
 	Sessions []*sessions.Session    `protobuf:"bytes,4,rep,name=sessions,proto3" json:"sessions,omitempty"`
 	Coverage *sessions.Coverage     `protobuf:"bytes,5,opt,name=coverage,proto3" json:"coverage,omitempty"`
 	// The IDs of the user's meetings and calls that have recordings, transcripts or minutes.
-	MeetingsWithFiles []string      `protobuf:"bytes,6,rep,name=meetings_with_files,json=meetingsWithFiles,proto3" json:"meetings_with_files,omitempty"`
-	Pending           []string      `protobuf:"bytes,7,rep,name=pending,proto3" json:"pending,omitempty"` // after an erasure: see maille.sessions.EraseResponse
-	Attendance        []*Attendance `protobuf:"bytes,8,rep,name=attendance,proto3" json:"attendance,omitempty"`
-	Votes             []*Vote       `protobuf:"bytes,9,rep,name=votes,proto3" json:"votes,omitempty"`
-	Memberships       []*Membership `protobuf:"bytes,10,rep,name=memberships,proto3" json:"memberships,omitempty"`
+	MeetingsWithFiles []string         `protobuf:"bytes,6,rep,name=meetings_with_files,json=meetingsWithFiles,proto3" json:"meetings_with_files,omitempty"`
+	Pending           []string         `protobuf:"bytes,7,rep,name=pending,proto3" json:"pending,omitempty"` // after an erasure: see maille.sessions.EraseResponse
+	Attendance        []*Attendance    `protobuf:"bytes,8,rep,name=attendance,proto3" json:"attendance,omitempty"`
+	Votes             []*Vote          `protobuf:"bytes,9,rep,name=votes,proto3" json:"votes,omitempty"`
+	Memberships       []*Membership    `protobuf:"bytes,10,rep,name=memberships,proto3" json:"memberships,omitempty"`
+	PreparedGroups    []*PreparedGroup `protobuf:"bytes,11,rep,name=prepared_groups,json=preparedGroups,proto3" json:"prepared_groups,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -398,6 +399,74 @@ func (x *UserReport) GetMemberships() []*Membership {
 	return nil
 }
 
+func (x *UserReport) GetPreparedGroups() []*PreparedGroup {
+	if x != nil {
+		return x.PreparedGroups
+	}
+	return nil
+}
+
+// A group to which a host has assigned the user before the meeting.
+type PreparedGroup struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Meeting       string                 `protobuf:"bytes,1,opt,name=meeting,proto3" json:"meeting,omitempty"` // its ID
+	Title         string                 `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"`
+	Group         string                 `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"` // its name
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreparedGroup) Reset() {
+	*x = PreparedGroup{}
+	mi := &file_admin_users_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreparedGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreparedGroup) ProtoMessage() {}
+
+func (x *PreparedGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_admin_users_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreparedGroup.ProtoReflect.Descriptor instead.
+func (*PreparedGroup) Descriptor() ([]byte, []int) {
+	return file_admin_users_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *PreparedGroup) GetMeeting() string {
+	if x != nil {
+		return x.Meeting
+	}
+	return ""
+}
+
+func (x *PreparedGroup) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *PreparedGroup) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
 // An entry in a meeting's list of members.
 type Membership struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -412,7 +481,7 @@ type Membership struct {
 
 func (x *Membership) Reset() {
 	*x = Membership{}
-	mi := &file_admin_users_proto_msgTypes[5]
+	mi := &file_admin_users_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -424,7 +493,7 @@ func (x *Membership) String() string {
 func (*Membership) ProtoMessage() {}
 
 func (x *Membership) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[5]
+	mi := &file_admin_users_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -437,7 +506,7 @@ func (x *Membership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Membership.ProtoReflect.Descriptor instead.
 func (*Membership) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{5}
+	return file_admin_users_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Membership) GetMeeting() string {
@@ -493,7 +562,7 @@ type Vote struct {
 
 func (x *Vote) Reset() {
 	*x = Vote{}
-	mi := &file_admin_users_proto_msgTypes[6]
+	mi := &file_admin_users_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -505,7 +574,7 @@ func (x *Vote) String() string {
 func (*Vote) ProtoMessage() {}
 
 func (x *Vote) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[6]
+	mi := &file_admin_users_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -518,7 +587,7 @@ func (x *Vote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vote.ProtoReflect.Descriptor instead.
 func (*Vote) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{6}
+	return file_admin_users_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Vote) GetMeeting() string {
@@ -584,7 +653,7 @@ type Attendance struct {
 
 func (x *Attendance) Reset() {
 	*x = Attendance{}
-	mi := &file_admin_users_proto_msgTypes[7]
+	mi := &file_admin_users_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -596,7 +665,7 @@ func (x *Attendance) String() string {
 func (*Attendance) ProtoMessage() {}
 
 func (x *Attendance) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[7]
+	mi := &file_admin_users_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -609,7 +678,7 @@ func (x *Attendance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attendance.ProtoReflect.Descriptor instead.
 func (*Attendance) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{7}
+	return file_admin_users_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Attendance) GetMeeting() string {
@@ -668,7 +737,7 @@ type SignInTest struct {
 
 func (x *SignInTest) Reset() {
 	*x = SignInTest{}
-	mi := &file_admin_users_proto_msgTypes[8]
+	mi := &file_admin_users_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -680,7 +749,7 @@ func (x *SignInTest) String() string {
 func (*SignInTest) ProtoMessage() {}
 
 func (x *SignInTest) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[8]
+	mi := &file_admin_users_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -693,7 +762,7 @@ func (x *SignInTest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignInTest.ProtoReflect.Descriptor instead.
 func (*SignInTest) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{8}
+	return file_admin_users_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SignInTest) GetId() string {
@@ -788,7 +857,7 @@ type UsageRequest struct {
 
 func (x *UsageRequest) Reset() {
 	*x = UsageRequest{}
-	mi := &file_admin_users_proto_msgTypes[9]
+	mi := &file_admin_users_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -800,7 +869,7 @@ func (x *UsageRequest) String() string {
 func (*UsageRequest) ProtoMessage() {}
 
 func (x *UsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[9]
+	mi := &file_admin_users_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -813,7 +882,7 @@ func (x *UsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageRequest.ProtoReflect.Descriptor instead.
 func (*UsageRequest) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{9}
+	return file_admin_users_proto_rawDescGZIP(), []int{10}
 }
 
 // Also stored, as one node's share of a month, so field numbers must not change.
@@ -831,7 +900,7 @@ type UsageMonth struct {
 
 func (x *UsageMonth) Reset() {
 	*x = UsageMonth{}
-	mi := &file_admin_users_proto_msgTypes[10]
+	mi := &file_admin_users_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -843,7 +912,7 @@ func (x *UsageMonth) String() string {
 func (*UsageMonth) ProtoMessage() {}
 
 func (x *UsageMonth) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[10]
+	mi := &file_admin_users_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -856,7 +925,7 @@ func (x *UsageMonth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageMonth.ProtoReflect.Descriptor instead.
 func (*UsageMonth) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{10}
+	return file_admin_users_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *UsageMonth) GetMonth() string {
@@ -912,7 +981,7 @@ type UsageResponse struct {
 
 func (x *UsageResponse) Reset() {
 	*x = UsageResponse{}
-	mi := &file_admin_users_proto_msgTypes[11]
+	mi := &file_admin_users_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -924,7 +993,7 @@ func (x *UsageResponse) String() string {
 func (*UsageResponse) ProtoMessage() {}
 
 func (x *UsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[11]
+	mi := &file_admin_users_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -937,7 +1006,7 @@ func (x *UsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageResponse.ProtoReflect.Descriptor instead.
 func (*UsageResponse) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{11}
+	return file_admin_users_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *UsageResponse) GetMonths() []*UsageMonth {
@@ -985,7 +1054,7 @@ const file_admin_users_proto_rawDesc = "" +
 	"\vUserRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12'\n" +
-	"\x0fdelete_meetings\x18\x03 \x01(\bR\x0edeleteMeetings\"\xd9\x03\n" +
+	"\x0fdelete_meetings\x18\x03 \x01(\bR\x0edeleteMeetings\"\x9f\x04\n" +
 	"\n" +
 	"UserReport\x12&\n" +
 	"\x04user\x18\x01 \x01(\v2\x12.maille.admin.UserR\x04user\x121\n" +
@@ -1000,7 +1069,12 @@ const file_admin_users_proto_rawDesc = "" +
 	"attendance\x12(\n" +
 	"\x05votes\x18\t \x03(\v2\x12.maille.admin.VoteR\x05votes\x12:\n" +
 	"\vmemberships\x18\n" +
-	" \x03(\v2\x18.maille.admin.MembershipR\vmemberships\"\x85\x01\n" +
+	" \x03(\v2\x18.maille.admin.MembershipR\vmemberships\x12D\n" +
+	"\x0fprepared_groups\x18\v \x03(\v2\x1b.maille.admin.PreparedGroupR\x0epreparedGroups\"U\n" +
+	"\rPreparedGroup\x12\x18\n" +
+	"\ameeting\x18\x01 \x01(\tR\ameeting\x12\x14\n" +
+	"\x05title\x18\x02 \x01(\tR\x05title\x12\x14\n" +
+	"\x05group\x18\x03 \x01(\tR\x05group\"\x85\x01\n" +
 	"\n" +
 	"Membership\x12\x18\n" +
 	"\ameeting\x18\x01 \x01(\tR\ameeting\x12\x14\n" +
@@ -1069,42 +1143,44 @@ func file_admin_users_proto_rawDescGZIP() []byte {
 	return file_admin_users_proto_rawDescData
 }
 
-var file_admin_users_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_admin_users_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_admin_users_proto_goTypes = []any{
 	(*User)(nil),              // 0: maille.admin.User
 	(*SearchRequest)(nil),     // 1: maille.admin.SearchRequest
 	(*SearchResponse)(nil),    // 2: maille.admin.SearchResponse
 	(*UserRequest)(nil),       // 3: maille.admin.UserRequest
 	(*UserReport)(nil),        // 4: maille.admin.UserReport
-	(*Membership)(nil),        // 5: maille.admin.Membership
-	(*Vote)(nil),              // 6: maille.admin.Vote
-	(*Attendance)(nil),        // 7: maille.admin.Attendance
-	(*SignInTest)(nil),        // 8: maille.admin.SignInTest
-	(*UsageRequest)(nil),      // 9: maille.admin.UsageRequest
-	(*UsageMonth)(nil),        // 10: maille.admin.UsageMonth
-	(*UsageResponse)(nil),     // 11: maille.admin.UsageResponse
-	nil,                       // 12: maille.admin.SignInTest.ClaimsEntry
-	(*Meeting)(nil),           // 13: maille.admin.Meeting
-	(*sessions.Session)(nil),  // 14: maille.sessions.Session
-	(*sessions.Coverage)(nil), // 15: maille.sessions.Coverage
+	(*PreparedGroup)(nil),     // 5: maille.admin.PreparedGroup
+	(*Membership)(nil),        // 6: maille.admin.Membership
+	(*Vote)(nil),              // 7: maille.admin.Vote
+	(*Attendance)(nil),        // 8: maille.admin.Attendance
+	(*SignInTest)(nil),        // 9: maille.admin.SignInTest
+	(*UsageRequest)(nil),      // 10: maille.admin.UsageRequest
+	(*UsageMonth)(nil),        // 11: maille.admin.UsageMonth
+	(*UsageResponse)(nil),     // 12: maille.admin.UsageResponse
+	nil,                       // 13: maille.admin.SignInTest.ClaimsEntry
+	(*Meeting)(nil),           // 14: maille.admin.Meeting
+	(*sessions.Session)(nil),  // 15: maille.sessions.Session
+	(*sessions.Coverage)(nil), // 16: maille.sessions.Coverage
 }
 var file_admin_users_proto_depIdxs = []int32{
 	0,  // 0: maille.admin.SearchResponse.users:type_name -> maille.admin.User
-	13, // 1: maille.admin.SearchResponse.meetings:type_name -> maille.admin.Meeting
+	14, // 1: maille.admin.SearchResponse.meetings:type_name -> maille.admin.Meeting
 	0,  // 2: maille.admin.UserReport.user:type_name -> maille.admin.User
-	13, // 3: maille.admin.UserReport.meetings:type_name -> maille.admin.Meeting
-	14, // 4: maille.admin.UserReport.sessions:type_name -> maille.sessions.Session
-	15, // 5: maille.admin.UserReport.coverage:type_name -> maille.sessions.Coverage
-	7,  // 6: maille.admin.UserReport.attendance:type_name -> maille.admin.Attendance
-	6,  // 7: maille.admin.UserReport.votes:type_name -> maille.admin.Vote
-	5,  // 8: maille.admin.UserReport.memberships:type_name -> maille.admin.Membership
-	12, // 9: maille.admin.SignInTest.claims:type_name -> maille.admin.SignInTest.ClaimsEntry
-	10, // 10: maille.admin.UsageResponse.months:type_name -> maille.admin.UsageMonth
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	14, // 3: maille.admin.UserReport.meetings:type_name -> maille.admin.Meeting
+	15, // 4: maille.admin.UserReport.sessions:type_name -> maille.sessions.Session
+	16, // 5: maille.admin.UserReport.coverage:type_name -> maille.sessions.Coverage
+	8,  // 6: maille.admin.UserReport.attendance:type_name -> maille.admin.Attendance
+	7,  // 7: maille.admin.UserReport.votes:type_name -> maille.admin.Vote
+	6,  // 8: maille.admin.UserReport.memberships:type_name -> maille.admin.Membership
+	5,  // 9: maille.admin.UserReport.prepared_groups:type_name -> maille.admin.PreparedGroup
+	13, // 10: maille.admin.SignInTest.claims:type_name -> maille.admin.SignInTest.ClaimsEntry
+	11, // 11: maille.admin.UsageResponse.months:type_name -> maille.admin.UsageMonth
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_admin_users_proto_init() }
@@ -1119,7 +1195,7 @@ func file_admin_users_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_admin_users_proto_rawDesc), len(file_admin_users_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

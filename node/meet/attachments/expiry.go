@@ -58,6 +58,9 @@ func (s *Service) openRooms(meeting string) (sids []string) {
 	return sids
 }
 
+// End leaves the files to Sweep, because each node must find for itself that their meeting is over.
+func (s *Service) End(string) bool { return false }
+
 // Sweep deletes the copies that have expired, or whose meeting is over. It must find a meeting over twice, because the
 // leader may be behind the node that has sent the file. Calls must not be concurrent.
 func (s *Service) Sweep() {

@@ -26,6 +26,7 @@ import (
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/limits/sharing"
+	"maille/node/meet/activity"
 	"maille/node/meet/webapi"
 	"maille/node/store"
 	"maille/relay/fault"
@@ -67,6 +68,8 @@ type Options struct {
 
 // Service is safe for concurrent use.
 type Service struct {
+	activity.Transient
+
 	api             *webapi.Router
 	opts            Options
 	dir             string

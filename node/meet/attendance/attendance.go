@@ -4,14 +4,12 @@ package attendance
 
 import (
 	"cmp"
-	"context"
 	"crypto/rand"
 	"log/slog"
 	"slices"
 	"time"
 
 	"maille/node/meet/credentials"
-	"maille/node/meet/rights"
 	"maille/node/meet/signin"
 	"maille/node/meet/webapi"
 	"maille/node/store"
@@ -76,8 +74,7 @@ func (s *Service) Serve() {
 	s.api.Meeting("POST /name", s.rename)
 	s.api.Meeting("GET /attendance", s.list)
 	s.api.Meeting("DELETE /attendance", func(c *webapi.Call) (any, error) {
-		s.Erase(c.Meeting.Id)
-		return nil, nil
+		return nil, s.EraseMeeting(c.Meeting.Id)
 	})
 }
 
@@ -139,49 +136,3 @@ func (s *Service) list(c *webapi.Call) (any, error) {
 	s.api.Audit(c, "GET /attendance", nil)
 	return map[string]any{"visits": visits, "incomplete": incomplete}, nil
 }
-
-// Erase deletes a meeting's list, also from the disks.
-func (s *Service) Erase(id string) { s.erase(s.visits.List(id + "/")) }
-
-func (s *Service) erase(rows []visitRow) {
-	for _, row := range rows {
-		s.visits.Delete(row.ID)
-	}
-	if len(rows) > 0 {
-		s.opts.Store.Scrub()
-	}
-}
-
-// rowsOf reads all lists. A stored visit may lack the user ID, so it also recognizes the user's pseudonyms: the
-// current ones, and those in the given identities, which cover links that were revoked since.
-func (s *Service) rowsOf(user string, identities []string) []visitRow {
-	persons := make(map[string]bool)
-	for _, identity := range identities {
-		persons[credentials.ParseAttendee(identity).Person()] = true
-	}
-	rows, meeting := s.visits.List(""), ""
-	for _, row := range rows {
-		if row.Value.Meeting == meeting {
-			continue
-		}
-		meeting = row.Value.Meeting
-		if m := s.api.Directory.Get(meeting); m != nil {
-			persons[credentials.UserAttendee(m, rights.User, user).Person()] = true
-		}
-	}
-	delete(persons, "")
-	return slices.DeleteFunc(rows, func(row visitRow) bool {
-		return row.Value.User != user && !persons[rights.Attendee(row.Value.Attendee).Person()]
-	})
-}
-
-// OfUser returns a user's sessions in all lists. identities are those of their calls.
-func (s *Service) OfUser(ctx context.Context, user string, identities []string) (visits []*meetpb.Visit) {
-	for _, row := range s.rowsOf(user, identities) {
-		visits = append(visits, s.completed(ctx, row.Value.Meeting, []visitRow{row})[0].Value)
-	}
-	return visits
-}
-
-// EraseUser deletes the result of OfUser, also from the disks.
-func (s *Service) EraseUser(user string, identities []string) { s.erase(s.rowsOf(user, identities)) }

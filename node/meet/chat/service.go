@@ -24,6 +24,7 @@ import (
 	"maille/node/blob"
 	"maille/node/cluster"
 	"maille/node/config"
+	"maille/node/meet/activity"
 	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
 	"maille/node/meet/webapi"
@@ -80,6 +81,8 @@ type Options struct {
 
 // Service is safe for concurrent use.
 type Service struct {
+	activity.Transient
+
 	api                 *webapi.Router
 	opts                Options
 	rooms               webapi.Rooms
@@ -182,7 +185,7 @@ func (s *Service) Sweep() {
 		switch {
 		case !closed(room) || !current() || !closed(room): // current applies the leader's log
 		case s.missing[room]:
-			s.Erase(room)
+			s.End(room)
 		default:
 			missing[room] = true
 		}
@@ -190,8 +193,8 @@ func (s *Service) Sweep() {
 	s.missing = missing
 }
 
-// Erase forgets a room's chat, and reports whether there were any messages.
-func (s *Service) Erase(room string) bool {
+// End forgets a room's chat, and reports whether there were any messages.
+func (s *Service) End(room string) bool {
 	n := unshare(s.inRooms, roomKey(room))
 	if id, ok := directory.MeetingID(room); ok && directory.GroupOf(room) == "" {
 		n += unshare(s.inMeetings, id+"/")

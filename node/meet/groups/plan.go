@@ -2,7 +2,6 @@ package groups
 
 import (
 	"cmp"
-	"slices"
 
 	"maille/node/meet/credentials"
 	"maille/node/meet/names"
@@ -179,20 +178,4 @@ func usersOf(plan *meetpb.Groups) (users []string) {
 		users = append(users, g.Users...)
 	}
 	return users
-}
-
-// Erase deletes a meeting's plan.
-func (s *Service) Erase(id string) { s.plans.Delete(id) }
-
-// EraseUser removes a user from all plans.
-func (s *Service) EraseUser(user string) error {
-	for _, row := range s.plans.Find(user) {
-		for _, g := range row.Value.Groups {
-			g.Users = slices.DeleteFunc(g.Users, func(other string) bool { return other == user })
-		}
-		if err := s.plans.PutFor(row.ID, row.Value, s.opts.PlanLife); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -31,7 +31,7 @@ func (d *Desk) resolve(text string) (string, error) {
 
 // ShowUser returns what is stored about a user.
 func (d *Desk) ShowUser(ctx context.Context, q *adminpb.UserRequest) (*adminpb.UserReport, error) {
-	if r := d.memberWithoutAccount(q.User); r != nil {
+	if r := d.memberWithoutAccount(ctx, q.User); r != nil {
 		return r, nil
 	}
 	id, err := d.resolve(q.User)
@@ -51,23 +51,12 @@ func (d *Desk) ShowUser(ctx context.Context, q *adminpb.UserRequest) (*adminpb.U
 	for _, s := range r.Sessions {
 		attended[directory.ParseID(s.Room)] = true
 	}
-	for _, v := range d.Attendance.OfUser(ctx, id, identitiesOf(r)) {
+	d.addActivities(ctx, r, q.User)
+	for _, v := range r.Attendance {
 		attended[v.Meeting] = true
-		r.Attendance = append(r.Attendance, &adminpb.Attendance{
-			Meeting: v.Meeting, Title: d.Directory.Get(v.Meeting).GetTitle(), Name: v.Name,
-			JoinedMs: v.JoinedS * 1000, LeftMs: v.LeftS * 1000,
-		})
 	}
-	d.addCouncils(r, q.User)
 	r.MeetingsWithFiles = d.withFiles(slices.Sorted(maps.Keys(attended)))
 	return r, nil
-}
-
-func identitiesOf(r *adminpb.UserReport) (identities []string) {
-	for _, s := range r.Sessions {
-		identities = append(identities, s.Identity)
-	}
-	return identities
 }
 
 func (d *Desk) withFiles(meetings []string) []string {
@@ -122,7 +111,7 @@ func (d *Desk) EraseUser(ctx context.Context, q *adminpb.UserRequest) (*adminpb.
 	}
 	id := r.User.Id
 	if id == "" {
-		return r, d.eraseFromCouncils(ctx, subjectOf(r.User, q.User))
+		return r, d.eraseFromActivities(ctx, personOf(r, q.User))
 	}
 	if !q.DeleteMeetings && slices.ContainsFunc(r.Meetings, func(m *adminpb.Meeting) bool { return m.Owner == id }) {
 		return nil, status.Error(codes.FailedPrecondition, "nothing was erased, because the user owns meetings; add --delete-meetings, or first run:  maille user transfer USER --to USER")
@@ -140,13 +129,10 @@ func (d *Desk) EraseUser(ctx context.Context, q *adminpb.UserRequest) (*adminpb.
 			return nil, unfinished("remove the user from a meeting", err)
 		}
 	}
-	if err := d.eraseFromCouncils(ctx, subjectOf(r.User, q.User)); err != nil {
+	// Before the calls, by which a repeated command finds older entries.
+	if err := d.eraseFromActivities(ctx, personOf(r, q.User)); err != nil {
 		return nil, err
 	}
-	if err := d.Groups.EraseUser(id); err != nil {
-		return nil, unfinished("erase the user from groups", err)
-	}
-	d.Attendance.EraseUser(id, identitiesOf(r)) // before the calls, by which a repeated command finds older entries
 	erased, err := d.eraseCalls(ctx, id, nil, r.Sessions)
 	if err == nil {
 		err = d.Users.Erase(ctx, id)

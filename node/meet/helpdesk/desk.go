@@ -9,12 +9,9 @@ import (
 
 	"maille/node/api"
 	"maille/node/files"
-	"maille/node/meet/attendance"
-	"maille/node/meet/council"
+	"maille/node/meet/activity"
 	"maille/node/meet/directory"
-	"maille/node/meet/groups"
 	"maille/node/meet/names"
-	"maille/node/meet/polls"
 	"maille/node/meet/signin"
 	"maille/node/meet/users"
 	"maille/node/quality/sessions"
@@ -29,10 +26,7 @@ type Desk struct {
 	SignIn     *signin.Service
 	History    *sessions.Service
 	Files      *files.Service
-	Attendance *attendance.Service
-	Groups     *groups.Service
-	Polls      *polls.Service
-	Councils   *council.Service
+	Activities []activity.Activity
 	Call       api.Invoker
 	// Delete deletes a meeting with its files.
 	Delete func(context.Context, *meetpb.Meeting) error

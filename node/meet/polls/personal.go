@@ -4,28 +4,48 @@ import (
 	"context"
 	"slices"
 
+	"maille/node/meet/activity"
 	"maille/node/meet/council/procedure"
+	"maille/node/meet/directory"
 	"maille/node/store"
 	adminpb "maille/proto/admin"
 	meetpb "maille/proto/meet"
 )
 
-// Subject is the person whose data an operator exports or erases. Either field may be empty.
-type Subject struct {
-	User string
-	// Address is as a list of members has it.
-	Address string
+// This file implements activity.Activity.
+
+// End reports whether the meeting has opened a poll since its rooms last closed.
+func (s *Service) End(room string) bool {
+	id, _ := directory.MeetingID(room)
+	m := s.api.Directory.Get(id)
+	if m == nil {
+		return false
+	}
+	p := lastOpened(s.inOrder(id)).Value
+	return p != nil && s.api.Decisions.Controls(m).IsCurrent(p.Round, p.OpenedMs)
 }
 
-func (who Subject) is(v *meetpb.Voter) bool {
+// DelaysExpiry reports whether a meeting has a closed poll.
+func (s *Service) DelaysExpiry(meeting string) bool { return len(s.closed(meeting)) > 0 }
+
+// EraseMeeting deletes its polls and their ballots.
+func (s *Service) EraseMeeting(meeting string) error {
+	for _, row := range s.polls.List(meeting + "/") {
+		s.deleteBallots(row)
+		s.polls.Delete(row.ID)
+	}
+	return nil
+}
+
+func isEntryOf(who activity.Person, v *meetpb.Voter) bool {
 	return who.User != "" && v.User == who.User || who.Address != "" && v.Address == who.Address
 }
 
-func (who Subject) isRepresentedBy(v *meetpb.Voter) bool {
+func isRepresentedBy(who activity.Person, v *meetpb.Voter) bool {
 	return who.Address != "" && v.ProxyAddress == who.Address
 }
 
-func (s *Service) naming(who Subject) []pollRow {
+func (s *Service) naming(who activity.Person) []pollRow {
 	rows := s.polls.Find(userLabel(who.User))
 	for _, row := range s.polls.Find(addressLabel(who.Address)) {
 		if !slices.ContainsFunc(rows, func(other pollRow) bool { return other.ID == row.ID }) {
@@ -35,21 +55,21 @@ func (s *Service) naming(who Subject) []pollRow {
 	return rows
 }
 
-// VotesOf returns a person's entries in the records of formal votes.
-func (s *Service) VotesOf(who Subject) (votes []*adminpb.Vote) {
+// Export adds a person's entries in the records of formal votes.
+func (s *Service) Export(_ context.Context, who activity.Person, to *adminpb.UserReport) {
 	for _, row := range s.naming(who) {
 		p := row.Value
 		add := func(name, proxyFor, ballot string, status procedure.Status) {
-			votes = append(votes, &adminpb.Vote{
+			to.Votes = append(to.Votes, &adminpb.Vote{
 				Meeting: p.Meeting, Question: p.Question, OpenedMs: p.OpenedMs, Name: name, ProxyFor: proxyFor,
 				Ballot: ballot, Status: string(status),
 			})
 		}
 		for _, v := range entriesOf(p) {
 			switch {
-			case who.isRepresentedBy(v):
+			case isRepresentedBy(who, v):
 				add(v.ProxyFor, "", exportedBallot(p, v), procedure.Represented)
-			case !who.is(v):
+			case !isEntryOf(who, v):
 			case slices.Contains(p.Absent, v):
 				add(v.Name, "", "", procedure.Absent)
 			case slices.Contains(p.NotTakingPart, v):
@@ -59,7 +79,6 @@ func (s *Service) VotesOf(who Subject) (votes []*adminpb.Vote) {
 			}
 		}
 	}
-	return votes
 }
 
 func exportedBallot(p *meetpb.Poll, v *meetpb.Voter) string {
@@ -72,8 +91,8 @@ func exportedBallot(p *meetpb.Poll, v *meetpb.Voter) string {
 	return "voted"
 }
 
-// Anonymise removes the person from the entries of VotesOf. The figures and the outcomes stay as they were.
-func (s *Service) Anonymise(ctx context.Context, who Subject) error {
+// ErasePerson makes their entries anonymous. The figures and the outcomes stay as they were.
+func (s *Service) ErasePerson(ctx context.Context, who activity.Person) error {
 	for _, row := range s.naming(who) {
 		err := s.change(ctx, row.Value.Meeting, func(tx *store.Tx) error {
 			p, ok := s.polls.Get(row.ID)
@@ -90,12 +109,12 @@ func (s *Service) Anonymise(ctx context.Context, who Subject) error {
 	return nil
 }
 
-func anonymise(p *meetpb.Poll, who Subject) {
+func anonymise(p *meetpb.Poll, who activity.Person) {
 	for _, v := range entriesOf(p) {
-		if who.isRepresentedBy(v) {
+		if isRepresentedBy(who, v) {
 			v.ProxyFor, v.ProxyAddress, v.ProxyErased = "", "", true
 		}
-		if !who.is(v) {
+		if !isEntryOf(who, v) {
 			continue
 		}
 		if i := slices.Index(p.Readers, v.Person); i >= 0 {

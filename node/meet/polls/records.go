@@ -18,15 +18,6 @@ func (s *Service) closed(meeting string) []pollRow {
 	})
 }
 
-// HasResults reports whether a meeting has a closed poll.
-func (s *Service) HasResults(meeting string) bool { return len(s.closed(meeting)) > 0 }
-
-// Held reports whether a meeting has opened a poll since its rooms last closed.
-func (s *Service) Held(m *meetpb.Meeting) bool {
-	p := lastOpened(s.inOrder(m.Id)).Value
-	return p != nil && s.api.Decisions.Controls(m).IsCurrent(p.Round, p.OpenedMs)
-}
-
 // Results returns the polls of a room's meeting that were open at any time of a period, oldest first. Those that are
 // not counted yet have no counts, and those that the main room has not seen are left out.
 func (s *Service) Results(room string, from, to time.Time) (results []document.Vote) {
@@ -47,12 +38,4 @@ func (s *Service) Results(room string, from, to time.Time) (results []document.V
 		results = append(results, result)
 	}
 	return results
-}
-
-// Erase deletes the polls of a deleted meeting.
-func (s *Service) Erase(meeting string) {
-	for _, row := range s.polls.List(meeting + "/") {
-		s.deleteBallots(row)
-		s.polls.Delete(row.ID)
-	}
 }

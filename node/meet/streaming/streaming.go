@@ -18,6 +18,7 @@ import (
 
 	"maille/node/api"
 	"maille/node/cluster"
+	"maille/node/meet/activity"
 	"maille/node/meet/recordings"
 	"maille/node/meet/webapi"
 	"maille/proto/livekit"
@@ -53,6 +54,8 @@ type Options struct {
 
 // Service is safe for concurrent use.
 type Service struct {
+	activity.Transient
+
 	api   *webapi.Router
 	opts  Options
 	rooms webapi.Rooms
@@ -60,11 +63,14 @@ type Service struct {
 
 // New returns a Service whose routes are not registered yet.
 func New(rt *webapi.Router, rooms webapi.Rooms, o Options) *Service {
-	s := &Service{rt, o, rooms}
+	s := &Service{api: rt, opts: o, rooms: rooms}
 	pauseMethod.Serve(o.Cluster, s.answerPause)
 	rt.Decisions.Watch(func(id string) { s.checkPauses(id) })
 	return s
 }
+
+// End does nothing: a stream follows its room by itself.
+func (s *Service) End(string) bool { return false }
 
 // Serve registers the routes.
 func (s *Service) Serve() {
