@@ -11,6 +11,7 @@ export { closePanel, openPanel } from "./panels.js";
 export { privacyNotices } from "./privacy.js";
 export { hasRoomMicrophone } from "./roommicrophone.js";
 export { languageMenu } from "./spokenlanguage.js";
+export { pendingInChat } from "./unsent.js";
 export { isCompanion };
 
 /**
