@@ -3,24 +3,23 @@
 import { t } from "../../../web/page/i18n.js";
 import { saveFile } from "../../../web/page/ui/download.js";
 import { actionButton, box, feedbackArea, heading, hint } from "../../../web/page/ui/widgets.js";
-import { GroupPlan } from "../state/groups/plan.js";
 import { PollArchive } from "../state/polls/archive.js";
 import { councilCard } from "./council/card.js";
-import { planCard } from "./groups/plancard.js";
+import { startPlanCard } from "./groups/plancard.js";
 import { hostScreen } from "./hostscreen.js";
 import { agendaView } from "./polls/agenda.js";
 import { showScreen } from "./shell.js";
 
 /** @param {import("../state/context.js").MeetingContext} context */
 export async function showActivities(context) {
-  const plan = new GroupPlan(context.client), archive = new PollArchive(context);
+  const planCard = startPlanCard(context), archive = new PollArchive(context);
   const readCouncil = () => archive.agenda.readCouncil();
-  const [council] = await Promise.all([readCouncil(), plan.load(), archive.load()]);
+  const [council] = await Promise.all([readCouncil(), archive.load()]);
   if (context.signal.aborted) return;
   showScreen(() => hostScreen("activities", context,
     box("columns activity",
       councilCard(council, readCouncil),
-      planCard(plan, Boolean(context.session.provider)), pollsCard(archive))));
+      planCard(), pollsCard(archive))));
 }
 
 /** @param {PollArchive} archive */

@@ -1,89 +1,117 @@
 // @ts-check
 // The groups that a host prepares before the meeting.
-import { t } from "../../../../web/page/i18n.js";
-import { Feedback } from "../../../../web/page/state/feedback.js";
-import { Store } from "../../../../web/page/state/store.js";
+import { editFields, valuesOf } from "../../../../web/page/state/drafts.js";
+import { ApiError, codeOf } from "../../client/api.js";
+import { ServiceLoop, draftScope } from "../loop/loop.js";
+import { poll, readAgain } from "../loop/polling.js";
+import { fail, initialBase, saveDraft } from "../loop/tasks.js";
 import { GROUP_LIMIT, defaultName } from "./layout.js";
 
-/** @import { MeetingClient } from "../../client/api.js" */
+/** @import { Problem } from "../namelist.js" */
 
 /**
- * @typedef {{key: number, name: string, members: string}} Row members is the text that the host has entered
+ * @typedef {{client: import("../../client/api.js").MeetingClient}} IO
+ * @typedef {{name: string, list: string}} Row list has the members as the host has entered them
+ * @typedef {{groups: Row[], choose: boolean, may_return: boolean, minutes: string}} Fields
  *
- * @typedef {object} State
- * @property {Row[]} rows
- * @property {number} lastKey
- * @property {boolean} choose
- * @property {boolean} mayReturn
- * @property {string} minutes
- * @property {import("../namelist.js").Problem[]} problems of the last attempt to save
+ * @typedef {object} PlanPart
+ * @property {Fields | undefined} stored undefined until it has been read
+ * @property {unknown} readError why it has not been
+ * @property {Problem[]} problems the lines that the last attempt to save has not accepted
+ * @property {string[]} unknown the addresses in that attempt of those who have never signed in
+ *
+ * @typedef {import("../loop/tasks.js").Base<IO> & PlanPart} State
  */
 
+/** The server has saved nothing, because of what the lists contain. */
+export const LISTS_REFUSED = "lists_refused";
+
 /**
- * @param {State} state
- * @param {string} name
- * @param {string} members
+ * @param {IO} io
+ * @returns {Promise<Fields>}
  */
-function addRow(state, name, members) {
-  state.lastKey += 1;
-  state.rows = [...state.rows, { key: state.lastKey, name, members }];
+async function read({ client }) {
+  /** @type {import("./groups.js").Overview} */
+  const { plan } = await client.request("GET", "/groups?people");
+  const groups = (plan?.groups ?? [])
+    .map(({ name, members }) => ({ name, list: members.map(({ email }) => email).join("\n") }));
+  return { groups, choose: Boolean(plan?.choose), may_return: Boolean(plan?.may_return), minutes: String(plan?.minutes || "") };
 }
 
 /**
  * @param {State} state
- * @param {number} key
+ * @param {Fields} stored
+ */
+function received(state, stored) {
+  Object.assign(state, { stored, readError: undefined });
+}
+
+/** @param {State} state */
+const readPlan = (state) =>
+  poll(state, "plan", { interval: Infinity, read, received, failed: (later, err) => { later.readError = err; } });
+
+/** @param {Readonly<State>} state */
+export const planForm = ({ stored }) => ({ key: "plan", stored: stored ?? {} });
+
+/**
+ * @param {Readonly<State>} state
+ * @returns {Row[]}
+ */
+export const rowsOf = (state) => valuesOf(state, planForm(state)).groups;
+
+/** @type {(state: State, groups: Row[]) => void} */
+const setRows = (state, groups) => editFields(state, planForm(state), { groups });
+
+/** @param {State} state */
+export function addRow(state) {
+  const rows = rowsOf(state);
+  if (rows.length >= GROUP_LIMIT) throw new ApiError("groups_too_large");
+  setRows(state, [...rows, { name: defaultName(rows.length), list: "" }]);
+}
+
+/**
+ * @param {State} state
+ * @param {number} index
  * @param {Partial<Row>} changes
  */
-export function editRow(state, key, changes) {
-  state.rows = state.rows.map((row) => (row.key === key ? { ...row, ...changes } : row));
+export function editRow(state, index, changes) {
+  setRows(state, rowsOf(state).map((row, i) => (i === index ? { ...row, ...changes } : row)));
 }
 
 /**
  * @param {State} state
- * @param {number} key
+ * @param {number} index
  */
-export function removeRow(state, key) {
-  state.rows = state.rows.filter((row) => row.key !== key);
+export function removeRow(state, index) {
+  setRows(state, rowsOf(state).toSpliced(index, 1));
 }
 
-/** @extends {Store<State>} */
-export class GroupPlan extends Store {
-  feedback = new Feedback();
-  #client;
+/** @param {Partial<Fields>} fields */
+const onWire = ({ minutes, ...others }) => ({ ...others, ...minutes !== undefined && { minutes: Number(minutes) } });
 
-  /** @param {MeetingClient} client */
-  constructor(client) {
-    super({ rows: [], lastKey: 0, choose: false, mayReturn: false, minutes: "", problems: [] });
-    this.#client = client;
-  }
+/**
+ * The server only changes the fields that are in "seen". The request has the others too, because a node of v1.4.0
+ * replaces the whole plan.
+ * @param {State} state
+ */
+export function savePlan(state) {
+  const plan = onWire(valuesOf(state, planForm(state)));
+  Object.assign(state, { problems: [], unknown: [] });
+  saveDraft(state, planForm, async (io, _, seen) => {
+    const { saved, unknown, problems = [] } = await io.client.post("/groups/plan", { ...plan, seen: onWire(seen) });
+    if (!saved) throw Object.assign(new ApiError(LISTS_REFUSED), { cause: { unknown, problems } });
+    return read(io);
+  }, received, (later, err) => {
+    if (codeOf(err) === LISTS_REFUSED) Object.assign(later, /** @type {Error} */ (err).cause);
+    if (codeOf(err) === "plan_changed") readAgain(later, "plan");
+    fail(later, err);
+  });
+}
 
-  async load() {
-    /** @type {import("./groups.js").Overview} */
-    const { plan } = await this.#client.request("GET", "/groups?people");
-    if (!plan) return;
-    const { choose, may_return: mayReturn = false, minutes } = plan;
-    this.set({ choose, mayReturn, minutes: String(minutes || "") });
-    for (const { name, members } of plan.groups) {
-      this.update(addRow, name, members.map(({ email }) => email).join("\n"));
-    }
-  }
-
-  /** @returns {boolean} false if there is no room for another group */
-  addGroup() {
-    const count = this.state.rows.length, fits = count < GROUP_LIMIT;
-    if (fits) this.update(addRow, defaultName(count), "");
-    else this.feedback.error(t("error_groups_too_large"));
-    return fits;
-  }
-
-  async save() {
-    const { rows, choose, mayReturn, minutes } = this.state;
-    const groups = rows.map(({ name, members: list }) => ({ name, list }));
-    const plan = { groups, choose, may_return: mayReturn, minutes: Number(minutes) };
-    const { saved, unknown, problems = [] } = await this.#client.post("/groups/plan", plan);
-    this.set({ problems });
-    if (saved) this.feedback.confirm(t("saved"));
-    else if (problems.length > 0) this.feedback.error(t("listRefused", { n: problems.length }));
-    else this.feedback.error(t("groupsUnknown", { addresses: unknown.join(", ") }));
-  }
+/** @param {Pick<import("../context.js").MeetingContext, "client" | "session" | "signal">} context */
+export function startPlan(context) {
+  /** @type {State} */
+  const initial = { ...initialBase(), stored: undefined, readError: undefined, problems: [], unknown: [] };
+  const { client, signal } = context, drafts = draftScope(context, "plan");
+  return new ServiceLoop(initial, { io: { client }, signal, reconcilers: [readPlan], drafts });
 }

@@ -36,8 +36,10 @@ function controls(groups) {
     box("row fill",
       actionButton(feedback, t("groupsEndSoon"), { id: "groups-end-soon", class: "small" }, () => groups.closeSoon()),
       actionButton(feedback, t("groupsEnd"), { id: "groups-end", class: "small caution" }, () => groups.closeGroups())),
-    returnSwitch("groups-return", Boolean(overview.may_return),
-      (on) => feedback.run("groups-return", () => groups.allowReturn(on))),
+    returnSwitch({
+      id: "groups-return", checked: Boolean(overview.may_return),
+      onchange: ({ target }) => feedback.run("groups-return", () => groups.allowReturn(target.checked)),
+    }),
     button(t("groupsAssign"), { id: "groups-assign", icon: "grid" }, () => reassign(groups)),
     overview.incomplete && hint(t("groupsIncomplete")));
 }

@@ -22,11 +22,20 @@ export const nameInput = (index, props) => h("input", {
   required: true, maxlength: NAME_LIMIT, autocomplete: "off", "aria-label": t("groupName", { n: index + 1 }), ...props,
 });
 
+/** @param {Props} props */
+export const returnSwitch = (props) =>
+  choice({ type: "checkbox", role: "switch", ...props }, t("groupsMayReturn"), t("groupsMayReturnHint"));
+
+/** @type {Record<string, string>} the key of each field's label */
+const LABELS = { choose: "groups_choose", may_return: "groupsMayReturn", minutes: "groupsMinutes" };
+
 /**
- * @param {string} id
- * @param {boolean} checked
- * @param {(on: boolean) => unknown} set
+ * Says what another host has made of a field of the plan.
+ * @param {string} name
+ * @param {boolean | string | string[]} value a list describes the groups
  */
-export const returnSwitch = (id, checked, set) =>
-  choice({ id, type: "checkbox", role: "switch", checked, onchange: ({ target }) => set(target.checked) },
-    t("groupsMayReturn"), t("groupsMayReturnHint"));
+export function describeField(name, value) {
+  const text = Array.isArray(value) ? value.join("; ") || t("groupsNone")
+    : typeof value === "boolean" ? t(value ? "groupsSwitchedOn" : "groupsSwitchedOff") : value || t("groupsNoTimer");
+  return t("actionOn", { action: t(LABELS[name] ?? "groups"), name: text });
+}

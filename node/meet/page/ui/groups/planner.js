@@ -44,7 +44,9 @@ export function plannerForm(groups, planner) {
         type: "radio", name: "mode", value, checked: value === mode, onchange: () => planner.update(setMode, value),
       }, t(`groups_${value}`), "")))),
       button(t("groupsAssign"), { id: "groups-assign", icon: "grid" }, () => assignSeats(groups, planner)),
-      mode !== "choose" && returnSwitch("groups-return", mayReturn, (on) => planner.set({ mayReturn: on })),
+      mode !== "choose" && returnSwitch({
+        id: "groups-return", checked: mayReturn, onchange: ({ target }) => planner.set({ mayReturn: target.checked }),
+      }),
       interpreterWarning(planner),
       submitButton(feedback, t("groupsOpen"), { id: "groups-open", class: "primary" }),
       hint(t("groupsOpenHint"))),
