@@ -46,9 +46,39 @@ func TestSharedLink(t *testing.T) {
 		f.expect("not_found", "", "POST /open", `{"link":"`+key+`"}`)
 
 		f.expect("", "user=host", "DELETE /shares/a-minutes", "")
-		second := share()
+		share()
 		f.expect("not_found", "", "GET /shared/"+key+"/a-minutes.json", "")
-		f.expect("", "user=host", "POST /revoke", "")
-		f.expect("not_found", "", "GET /shared/"+second, "")
+	})
+}
+
+func TestEachLinkHasItsChosenFiles(t *testing.T) {
+	run(t, withProvider, func(t *testing.T, f *fixture) {
+		m, _ := f.hostMeeting()
+		f.base += "/" + m.ID
+		for _, kind := range []filespb.Kind{filespb.Kind_MINUTES, filespb.Kind_TRANSCRIPT} {
+			if _, _, err := f.opts.Files.Write(t.Context(), files.Draft{Room: directory.RoomName(m.ID), Group: "a", Kind: kind, Extension: "json"}, []byte("{}")); err != nil {
+				t.Fatal(err)
+			}
+		}
+		share := func(code, body string) { f.expect(code, "user=host", "POST /shares", body) }
+		share("", `{"id":"council","files":["a-minutes","a-transcript"]}`)
+		share("", `{"id":"public","files":["a-minutes"]}`)
+		share("", `{"id":"public","files":["a-minutes"]}`) // a retry
+		share("invalid", `{"id":"a/b","files":["a-minutes"]}`)
+		links := f.expect("", "user=host", "GET /files", "").Shares
+		council, public := "GET /shared/"+path.Base(links[0].Path), "GET /shared/"+path.Base(links[1].Path)
+		f.expect("", "", council+"/a-transcript.json", "")
+		f.expect("not_found", "", public+"/a-transcript.json", "")
+
+		const both = `"seen":["a-minutes","a-transcript"]`
+		share("", `{"id":"council","files":["a-minutes"],`+both+`}`)
+		share("share_changed", `{"id":"council","files":["a-transcript"],`+both+`}`)
+		f.expect("not_found", "", council+"/a-transcript.json", "")
+		share("", `{"items":["council","a-minutes","a-transcript"]}`) // from the page of v1.4.0
+		f.expect("", "", council+"/a-transcript.json", "")
+
+		f.expect("", "user=host", "DELETE /shares/council", "")
+		share("share_changed", `{"id":"council","files":["a-minutes"],`+both+`}`)
+		f.expect("", "", public+"/a-minutes.json", "")
 	})
 }

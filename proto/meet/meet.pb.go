@@ -162,8 +162,10 @@ type Meeting struct {
 	ChatClosed       bool `protobuf:"varint,19,opt,name=chat_closed,json=chatClosed,proto3" json:"chat_closed,omitempty"` // only hosts and co-hosts may write
 	ChatOff          bool `protobuf:"varint,20,opt,name=chat_off,json=chatOff,proto3" json:"chat_off,omitempty"`          // nor may they
 	PrivateChatOff   bool `protobuf:"varint,21,opt,name=private_chat_off,json=privateChatOff,proto3" json:"private_chat_off,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The secret that the first revocation replaced. What outlasts the invitation is derived from it.
+	FirstSecret   []byte `protobuf:"bytes,22,opt,name=first_secret,json=firstSecret,proto3" json:"first_secret,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Meeting) Reset() {
@@ -341,6 +343,13 @@ func (x *Meeting) GetPrivateChatOff() bool {
 		return x.PrivateChatOff
 	}
 	return false
+}
+
+func (x *Meeting) GetFirstSecret() []byte {
+	if x != nil {
+		return x.FirstSecret
+	}
+	return nil
 }
 
 // The date on the invitation. The link works at any time. node/meet/calendarschedule.go has the values.
@@ -1430,7 +1439,7 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\toutsiders\x18\x03 \x03(\tR\toutsiders\x1a:\n" +
 	"\fDeletedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x8a\x05\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xad\x05\n" +
 	"\aMeeting\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x14\n" +
@@ -1458,7 +1467,8 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\vchat_closed\x18\x13 \x01(\bR\n" +
 	"chatClosed\x12\x19\n" +
 	"\bchat_off\x18\x14 \x01(\bR\achatOff\x12(\n" +
-	"\x10private_chat_off\x18\x15 \x01(\bR\x0eprivateChatOff\"|\n" +
+	"\x10private_chat_off\x18\x15 \x01(\bR\x0eprivateChatOff\x12!\n" +
+	"\ffirst_secret\x18\x16 \x01(\fR\vfirstSecret\"|\n" +
 	"\bSchedule\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\tR\x05start\x12\x12\n" +
 	"\x04zone\x18\x02 \x01(\tR\x04zone\x12\x18\n" +

@@ -124,7 +124,7 @@ func (s *Service) enter(c *webapi.Call) (any, error) {
 	p, m := c.Pass, c.Meeting
 	p.WaitingMs, p.AdmittedMs = 0, s.api.Decisions.Stamp(c.Controls)
 	seat := credentials.Seat{
-		Attendee: p.Attendee, Round: p.Round, AdmittedMs: p.AdmittedMs,
+		Attendee: p.Attendee, Round: p.Round, AdmittedMs: p.AdmittedMs, Person: p.Person,
 		Affiliation: p.Affiliation, SignIn: credentials.SealSignIn(m, p.Session),
 	}
 	claims := &auth.Claims{

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"maille/node/meet/credentials"
+	"maille/node/meet/rights"
 	"maille/node/meet/signin"
 	"maille/node/meet/webapi"
 	"maille/node/store"
@@ -88,7 +89,7 @@ func (s *Service) Note(id string, p *livekit.ParticipantInfo, leftS int64) {
 	}
 	seat, _ := credentials.SeatOf(p.Attributes)
 	key, visit := id+"/"+p.Sid, &meetpb.Visit{
-		Meeting: id, Attendee: string(seat.Attendee), Name: listedName(p), JoinedS: p.JoinedAt, LeftS: leftS,
+		Meeting: id, Attendee: string(seat.LastingAttendee()), Name: listedName(p), JoinedS: p.JoinedAt, LeftS: leftS,
 	}
 	old, known := s.visits.Get(key)
 	visit.FormerNames = formerNames(old, visit.Name)
@@ -129,10 +130,24 @@ func formerNames(old *meetpb.Visit, name string) []string {
 func (s *Service) list(c *webapi.Call) (any, error) {
 	visits := []*meetpb.Visit{}
 	for _, row := range s.completed(c.Ctx, c.Meeting.Id, s.visits.Find(c.Meeting.Id)) {
-		row.Value.User = ""
 		visits = append(visits, row.Value)
 	}
+	pseudonymize(visits)
 	_, incomplete := s.visits.Get(c.Meeting.Id + gapKey)
 	s.api.Audit(c, "GET /attendance", nil)
 	return map[string]any{"visits": visits, "incomplete": incomplete}, nil
+}
+
+// pseudonymize removes the user IDs, and gives all visits of a user one pseudonym. v1.4.0 stored a new one after each
+// revocation of the link.
+func pseudonymize(visits []*meetpb.Visit) {
+	first := make(map[string]rights.Attendee)
+	for _, v := range visits {
+		if v.User == "" {
+			continue
+		}
+		attendee := rights.Attendee(v.Attendee)
+		first[v.User] = cmp.Or(first[v.User], attendee)
+		v.Attendee, v.User = string(first[v.User].As(attendee.Kind())), ""
+	}
 }

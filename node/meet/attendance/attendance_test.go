@@ -25,3 +25,21 @@ func TestFormerNames(t *testing.T) {
 		}
 	}
 }
+
+func TestStoredVisitsOfOneUserGetOnePseudonym(t *testing.T) {
+	visits := []*meetpb.Visit{
+		{Attendee: "user-a", User: "ann"},
+		{Attendee: "guest-b"},
+		{Attendee: "host-c", User: "ann"},
+		{Attendee: "guest-d"},
+		{Attendee: "user-e", User: "eve"},
+	}
+	pseudonymize(visits)
+	var got []string
+	for _, v := range visits {
+		got = append(got, v.Attendee+v.User)
+	}
+	if want := "user-a guest-b host-a guest-d user-e"; strings.Join(got, " ") != want {
+		t.Errorf("listed %v, want %s", got, want)
+	}
+}

@@ -42,6 +42,8 @@ type Pass struct {
 	Language string          `json:"language,omitempty"`
 	Tab      string          `json:"tab,omitempty"`
 	ExpiresS int64           `json:"expires"`
+	// Person is a result of LastingPerson. A pass from v1.4.0 has none.
+	Person string `json:"person,omitempty"`
 	// These fields describe a signed-in user.
 	User        string `json:"user,omitempty"`
 	Session     string `json:"session,omitempty"`
@@ -86,9 +88,18 @@ func NewAttendee(m *meetpb.Meeting, kind rights.Role, subject string) rights.Att
 	return rights.Attendee(string(kind) + "-" + directory.Derive(m, "attendee", subject)[:pseudonymSize])
 }
 
+// LastingPerson returns the pseudonym that NewAttendee derived before the link was first revoked. It is only for
+// records: v1.4.0 derives a participant's rights from the current one.
+func LastingPerson(m *meetpb.Meeting, subject string) string {
+	return directory.DeriveLasting(m, "attendee", subject)[:pseudonymSize]
+}
+
+// UserSubject returns the subject of a user's pseudonyms.
+func UserSubject(user string) string { return "user " + user }
+
 // UserAttendee is NewAttendee for a user's ID.
 func UserAttendee(m *meetpb.Meeting, kind rights.Role, user string) rights.Attendee {
-	return NewAttendee(m, kind, "user "+user)
+	return NewAttendee(m, kind, UserSubject(user))
 }
 
 var attendeePattern = regexp.MustCompile(fmt.Sprintf(`^(host|user|guest|phone)-[a-z2-7]{%d}`, pseudonymSize))

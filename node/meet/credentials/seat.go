@@ -21,6 +21,8 @@ type Seat struct {
 	Attendee   rights.Attendee
 	Round      uint32
 	AdmittedMs int64
+	// Person is that of the pass. SeatOf leaves it empty if it is the attendee's own.
+	Person string
 	// These fields describe a signed-in user. SignIn is a result of SealSignIn.
 	Affiliation, SignIn string
 }
@@ -37,6 +39,9 @@ func (s Seat) Attributes() map[string]string {
 	if kind == rights.Guest || kind == rights.Phone {
 		out[livekit.GuestAttribute] = "true"
 	}
+	if s.Person != "" && s.Person != s.Attendee.Person() {
+		out[livekit.SeatAttribute] += " " + s.Person // v1.4.0 ignores what follows seatFormat
+	}
 	optional := map[string]string{livekit.AffiliationAttribute: s.Affiliation, livekit.SignInAttribute: s.SignIn}
 	for name, value := range optional {
 		if value != "" {
@@ -49,8 +54,16 @@ func (s Seat) Attributes() map[string]string {
 // SeatOf returns the seat of a token or a participant.
 func SeatOf(attributes map[string]string) (s Seat, ok bool) {
 	s.Affiliation, s.SignIn = attributes[livekit.AffiliationAttribute], attributes[livekit.SignInAttribute]
-	_, err := fmt.Sscanf(attributes[livekit.SeatAttribute], seatFormat, &s.Attendee, &s.Round, &s.AdmittedMs)
-	return s, err == nil
+	n, _ := fmt.Sscanf(attributes[livekit.SeatAttribute], seatFormat+" %s", &s.Attendee, &s.Round, &s.AdmittedMs, &s.Person)
+	return s, n >= 3 // Person is optional
+}
+
+// LastingAttendee returns the attendee under a pseudonym that stays the same when the link is revoked.
+func (s Seat) LastingAttendee() rights.Attendee {
+	if s.Person == "" {
+		return s.Attendee
+	}
+	return rights.Attendee(string(s.Attendee.Kind()) + "-" + s.Person)
 }
 
 // Permit makes p say what an attendee may publish, and reports whether that has changed it.

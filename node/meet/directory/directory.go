@@ -195,7 +195,7 @@ func (d *Directory) Update(ctx context.Context, seen *meetpb.Meeting, change fun
 // Revoke replaces a meeting's links and PIN, and starts a new round.
 func (d *Directory) Revoke(ctx context.Context, seen *meetpb.Meeting) (*meetpb.Meeting, error) {
 	return d.update(ctx, seen, func(m *meetpb.Meeting, shard *meetpb.Shard) {
-		m.Round, m.EndedS = m.Round+1, 0
+		m.Round, m.EndedS, m.FirstSecret = m.Round+1, 0, firstSecret(m)
 		rekey(m, shard)
 	})
 }

@@ -81,8 +81,24 @@ func rekey(m *meetpb.Meeting, shard *meetpb.Shard) {
 }
 
 // Derive returns 26 letters and digits that cannot be computed without the meeting's secret. purpose is a constant.
-func Derive(m *meetpb.Meeting, purpose, text string) string {
-	mac := hmac.New(sha256.New, m.Secret)
+// Revoking the link changes the result.
+func Derive(m *meetpb.Meeting, purpose, text string) string { return derive(m.Secret, purpose, text) }
+
+// DeriveLasting is like Derive, but revoking the link leaves the result unchanged. So it must give no access to the
+// meeting.
+func DeriveLasting(m *meetpb.Meeting, purpose, text string) string {
+	return derive(firstSecret(m), purpose, text)
+}
+
+func firstSecret(m *meetpb.Meeting) []byte {
+	if len(m.FirstSecret) == 0 {
+		return m.Secret
+	}
+	return m.FirstSecret
+}
+
+func derive(secret []byte, purpose, text string) string {
+	mac := hmac.New(sha256.New, secret)
 	mac.Write([]byte(purpose + "\x00" + text))
 	return letters.EncodeToString(mac.Sum(nil)[:secretSize])
 }

@@ -114,13 +114,15 @@ func (rt *Router) issuePass(c *Call) (none credentials.Pass, _ error) {
 	p, life := credentials.Pass{Round: m.Round}, credentials.PassLife
 	if u := rt.User(c.R); u != nil && (isHost || !rt.removedAsGuest(c)) {
 		p.Attendee, life = credentials.UserAttendee(m, rights.User, u.ID), rt.Checker.UserPassLife
+		p.Person = credentials.LastingPerson(m, credentials.UserSubject(u.ID))
 		p.Name = Truncate(OneLine(cmp.Or(u.Name, u.Email)), NameLimit)
 		p.Verified, p.User, p.Session, p.Affiliation = p.Name != "", u.ID, u.Session, credentials.External
 		if u.Colleague {
 			p.Affiliation = credentials.Colleague
 		}
 	} else {
-		p.Attendee = rt.guest(c)
+		subject := rt.guestSubject(c)
+		p.Attendee, p.Person = credentials.NewAttendee(m, rights.Guest, subject), credentials.LastingPerson(m, subject)
 	}
 	if isHost {
 		p.Attendee = p.Attendee.As(rights.Host)
@@ -129,13 +131,12 @@ func (rt *Router) issuePass(c *Call) (none credentials.Pass, _ error) {
 	return p, nil
 }
 
-func (rt *Router) guest(c *Call) rights.Attendee {
-	return credentials.NewAttendee(c.Meeting, rights.Guest, "browser "+rt.browser(c))
-}
+func (rt *Router) guestSubject(c *Call) string { return "browser " + rt.browser(c) }
 
 // removedAsGuest reports whether a host has removed the caller's browser, which signing in must not undo.
 func (rt *Router) removedAsGuest(c *Call) bool {
-	return rt.Decisions.Controls(c.Meeting).InForce(rt.Decisions.Standing(c.Meeting, rt.guest(c)).Removal)
+	guest := credentials.NewAttendee(c.Meeting, rights.Guest, rt.guestSubject(c))
+	return rt.Decisions.Controls(c.Meeting).InForce(rt.Decisions.Standing(c.Meeting, guest).Removal)
 }
 
 // AnyoneCreates reports whether browsers own meetings without signing in.
