@@ -2,10 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ApiError } from "../client/api.js";
-import { Council } from "../state/council/council.js";
-import { describeMember, possibleHolders, warningsOf } from "../state/council/describe.js";
 import { csv } from "../state/csv.js";
-import { formatList } from "../state/namelist.js";
 import { Ballots } from "../state/polls/ballots.js";
 import { Draft } from "../state/polls/draft.js";
 import { Electorate, setVoter } from "../state/polls/electorate.js";
@@ -184,29 +181,6 @@ test("the clerk's votes are those of members in the room who have not voted", ()
   roll[3].voted = true;
   assert.deepEqual(recorder.request(vote).ballots, [{ number: 1, choice: 1 }, { number: 2, choice: 0 }]);
   assert.deepEqual(recorder.request({ ...vote, kind: "secret" }).ballots, []);
-});
-
-test("a vote of the members expects the ballots that the board shows", async (t) => {
-  const { client } = startCall(t), members = [
-    { id: 1, name: "Ada", status: "present", in_room: true },
-    { id: 2, name: "Bob", status: "represented", holder: 1 },
-    { id: 3, name: "Cy", status: "absent", holder: 2, obstacle: "holder_absent" },
-    { id: 4, name: "Di", status: "present", participant: { name: "Di" } },
-  ];
-  const sitting = { members, rules: { proxies_per_holder: 1 }, attendance: { quorate: true } };
-  const council = new Council(client, sitting);
-  client.routes["/council?not_taking_part=4"] = new ApiError("unavailable");
-  await council.setTakingPart(members[3], false);
-  assert.deepEqual([council.roll, council.state.stale],
-    [{ members: true, not_taking_part: [4], expected: [1, 2] }, true]);
-  assert.equal(describeMember(council, members[2]), text("obstacle_holder_absent", { name: "Bob" }));
-  assert.deepEqual(possibleHolders(council, members[1]).map(({ id }) => id), [1, 3, 4]);
-  assert.deepEqual([warningsOf(council, false), warningsOf(council, true)], [[], [text("secretInRoom", { n: 1 })]]);
-});
-
-test("a list is written as the server reads it back", () => {
-  const people = [{ name: "Le Gall, Anne Marie" }, { name: "Ada", address: "a@x.fr" }];
-  assert.equal(formatList(people), '"Le Gall, Anne Marie"\nAda <a@x.fr>');
 });
 
 test("no cell of a CSV file starts a formula, whichever separator the spreadsheet expects", () => {

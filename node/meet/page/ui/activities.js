@@ -1,8 +1,10 @@
 // @ts-check
 // The screen on which hosts prepare members, groups and polls, and get the results.
 import { t } from "../../../web/page/i18n.js";
+import { Feedback } from "../../../web/page/state/feedback.js";
 import { saveFile } from "../../../web/page/ui/download.js";
 import { actionButton, box, feedbackArea, heading, hint } from "../../../web/page/ui/widgets.js";
+import { startCouncil } from "../state/council/council.js";
 import { PollArchive } from "../state/polls/archive.js";
 import { councilCard } from "./council/card.js";
 import { startPlanCard } from "./groups/plancard.js";
@@ -13,12 +15,12 @@ import { showScreen } from "./shell.js";
 /** @param {import("../state/context.js").MeetingContext} context */
 export async function showActivities(context) {
   const planCard = startPlanCard(context), archive = new PollArchive(context);
-  const readCouncil = () => archive.agenda.readCouncil();
-  const [council] = await Promise.all([readCouncil(), archive.load()]);
+  const council = startCouncil(context), councilFeedback = new Feedback();
+  await archive.load();
   if (context.signal.aborted) return;
   showScreen(() => hostScreen("activities", context,
     box("columns activity",
-      councilCard(council, readCouncil),
+      councilCard(council, councilFeedback),
       planCard(), pollsCard(archive))));
 }
 

@@ -3,7 +3,6 @@
 import { failure, t } from "../../../../web/page/i18n.js";
 import { Feedback } from "../../../../web/page/state/feedback.js";
 import { Store } from "../../../../web/page/state/store.js";
-import { Council } from "../council/council.js";
 import { keyOf } from "./results.js";
 
 /** @import { Voters } from "./electorate.js" */
@@ -91,7 +90,7 @@ export class Agenda extends Store {
     return response;
   }
 
-  readCouncil() { return Council.load(this.#client); }
+  get context() { return { client: this.#client, session: /** @type {import("../../client/api.js").Session} */ ({}) }; }
 
   /** @returns {Promise<Voters>} */
   readVoters() { return this.#client.request("GET", "/voters"); }

@@ -1,61 +1,78 @@
 // @ts-check
 // The chair's board: each member with how they attend, and the quorum. A vote of the members is opened from it.
 import { number, t } from "../../../../web/page/i18n.js";
+import { Feedback } from "../../../../web/page/state/feedback.js";
 import { confirmed } from "../../../../web/page/ui/dialogs.js";
 import { h } from "../../../../web/page/ui/elements.js";
 import { actionButton, box, button, feedbackArea, hint, icon } from "../../../../web/page/ui/widgets.js";
-import { describeMember, describeQuorum } from "../../state/council/describe.js";
+import {
+  acceptSuggestions, endSitting, markInRoom, setWatching, startCouncil, toggleMarking,
+} from "../../state/council/council.js";
+import { describeMember, describeQuorum, describeSitting } from "../../state/council/describe.js";
 import { openWideDialog } from "../widedialog.js";
 import { editMember } from "./member.js";
-import { editMembers } from "./members.js";
-import { editRules } from "./rules.js";
+import { councilNotices, setupButtons } from "./setup.js";
 
 /** @import { Child } from "../../../../web/page/ui/elements.js" */
 /** @import { Council, Member, Status } from "../../state/council/council.js" */
+
+/**
+ * @typedef {object} Vote one that is about to open
+ * @property {string} title
+ * @property {(board: {council: Council, feedback: Feedback, close: () => void}) => Child} footer is drawn once the
+ *   members are known
+ *
+ * @typedef {object} Board
+ * @property {Council} council
+ * @property {Feedback} feedback
+ * @property {boolean} isHost only hosts change the list and the rules
+ * @property {boolean} beforeVote
+ */
 
 /** @type {Record<Status, string>} Colour alone must not tell them apart. */
 const SYMBOLS = { present: "done", represented: "proxy", absent: "close", not_taking_part: "minus" };
 
 /**
- * @param {Council} council
- * @param {boolean} isHost only hosts change the list and the rules
- * @param {{title: string, footer: (close: () => void) => Child}} [vote] that is about to open
+ * Opens the board in a call, with a council that lasts until it closes.
+ * @param {Pick<import("../../state/context.js").MeetingContext, "client" | "session">} context
+ * @param {boolean} isHost
+ * @param {Vote} [vote]
  */
-export function openBoard(council, isHost, vote) {
-  const dialog = openWideDialog(vote?.title ?? t("council"), "council", ({ close }) => {
-    const { sitting: { members }, stale } = council.state;
-    return {
-      body: [
-        feedbackArea(council.feedback),
-        h("p", { class: ["alert", !stale && "quiet"], role: "status" }, stale && t("councilStale")),
-        members.length > 0 ? [summary(council), tools(council, isHost, !vote), tiles(council, Boolean(vote))]
-          : emptyBoard(council, isHost),
-      ],
-      footer: vote?.footer(close),
-    };
-  });
-  council.watch(dialog.signal);
+export function openBoard({ client, session }, isHost, vote) {
+  const closed = new AbortController();
+  const dialog = showBoard(startCouncil({ client, session, signal: closed.signal }, true), isHost, vote);
+  dialog.signal.addEventListener("abort", () => closed.abort());
   return dialog;
 }
 
 /**
  * @param {Council} council
  * @param {boolean} isHost
+ * @param {Vote} [vote]
  */
-const emptyBoard = (council, isHost) => box("centred",
+export function showBoard(council, isHost, vote) {
+  const feedback = new Feedback(), board = { council, feedback, isHost, beforeVote: Boolean(vote) };
+  council.update(setWatching, true);
+  const dialog = openWideDialog(vote?.title ?? t("council"), "council", ({ close }) => {
+    const { loaded, sitting: { members } } = council.state;
+    return {
+      body: [
+        feedbackArea(feedback),
+        councilNotices(council),
+        loaded && (members.length > 0 ? [summary(council), tools(board), tiles(board)] : emptyBoard(board)),
+      ],
+      footer: loaded && vote?.footer({ council, feedback, close }),
+    };
+  });
+  dialog.signal.addEventListener("abort", () => council.update(setWatching, false));
+  return dialog;
+}
+
+/** @param {Board} board */
+const emptyBoard = ({ council, feedback, isHost }) => box("centred",
   h("span", { class: "emblem" }, icon("people")),
   h("p", {}, t("councilHint")),
-  isHost ? box("row", setupButtons(council, "primary")) : hint(t("councilHostsOnly")));
-
-/**
- * @param {Council} council
- * @param {string} look of the first button
- */
-export const setupButtons = (council, look) => [
-  button(t(council.state.sitting.members.length ? "membersEdit" : "membersPaste"),
-    { id: "council-members", class: look }, () => editMembers(council)),
-  button(t("rules"), { id: "council-rules", class: look === "primary" ? "" : look }, () => editRules(council)),
-];
+  isHost ? box("row", setupButtons(council, feedback, "primary")) : hint(t("councilHostsOnly")));
 
 /** @param {Council} council */
 function summary(council) {
@@ -69,46 +86,39 @@ function summary(council) {
       icon(quorate ? "done" : "warning"), describeQuorum(attendance, rules)));
 }
 
-/**
- * @param {Council} council
- * @param {boolean} isHost
- * @param {boolean} mayClear
- */
-function tools(council, isHost, mayClear) {
-  const { feedback, suggested, state: { marking, sitting: { others } } } = council;
+/** @param {Board} board */
+function tools({ council, feedback, isHost, beforeVote }) {
+  const { marking, sitting: { members, others } } = council.state, suggested = members.filter((member) => member.suggested);
   async function clear() {
-    const agreed = await confirmed(t("sittingClearQuestion"), t("sittingClearHint"), t("sittingClear"));
-    if (agreed) await council.endSitting();
+    const pending = () => describeSitting(council.state);
+    const agreed = await confirmed(t("sittingClearQuestion"), t("sittingClearHint"), t("sittingClear"), pending);
+    if (agreed) await council.perform(endSitting);
   }
   return box("row",
     button(t("councilMark"), { id: "council-mark", class: "small", "aria-pressed": marking },
-      () => council.set({ marking: !marking })),
-    isHost && setupButtons(council, "small"),
-    mayClear && actionButton(feedback, t("sittingClear"), { id: "council-clear", class: "small" }, clear),
+      () => council.update(toggleMarking)),
+    isHost && setupButtons(council, feedback, "small"),
+    !beforeVote && actionButton(feedback, t("sittingClear"), { id: "council-clear", class: "small" }, clear),
     suggested.length > 0 && actionButton(feedback, t("councilAccept", { n: suggested.length }),
-      { id: "council-accept", class: "small tonal" }, () => council.acceptSuggestions(suggested)),
+      { id: "council-accept", class: "small tonal" }, () => council.perform(acceptSuggestions, suggested)),
     hint(marking ? t("councilMarkHint") : others.length > 0 ? t("councilOthers", { n: others.length }) : ""));
 }
 
-/**
- * @param {Council} council
- * @param {boolean} beforeVote
- */
-const tiles = (council, beforeVote) => h("ul", { class: "seats", role: "list" },
-  council.state.sitting.members.map((member) => h("li", { key: member.id }, tile(council, member, beforeVote))));
+/** @param {Board} board */
+const tiles = (board) => h("ul", { class: "seats", role: "list" },
+  board.council.state.sitting.members.map((member) => h("li", { key: member.id }, tile(board, member))));
 
 /**
- * @param {Council} council
+ * @param {Board} board
  * @param {Member} member
- * @param {boolean} beforeVote
  */
-function tile(council, member, beforeVote) {
+function tile({ council, feedback, beforeVote }, member) {
   const { id, name, status, suggested, obstacle, in_room: inRoom = false } = member, { marking } = council.state;
-  const description = describeMember(council, member);
-  const mark = () => council.feedback.run(`mark ${id}`, () => council.note({ member: id, in_room: !inRoom }));
+  const description = describeMember(council.state, member);
+  const mark = () => feedback.run(`mark ${id}`, () => council.perform(markInRoom, id, !inRoom));
   return h("button", {
     id: `member-${id}`, type: "button", class: ["seat", status, (suggested || obstacle) && "doubtful"],
     title: `${name} – ${description}`, "aria-pressed": marking ? inRoom : null,
-    onclick: marking ? mark : () => editMember(council, id, beforeVote),
+    onclick: marking ? mark : () => editMember(council, member, beforeVote),
   }, icon(SYMBOLS[status]), h("bdi", {}, name), " ", h("small", {}, description));
 }

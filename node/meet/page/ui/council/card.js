@@ -3,20 +3,15 @@
 import { t } from "../../../../web/page/i18n.js";
 import { h } from "../../../../web/page/ui/elements.js";
 import { box, button, feedbackArea, heading, hint } from "../../../../web/page/ui/widgets.js";
-import { openBoard, setupButtons } from "./board.js";
-
-/** @import { Council } from "../../state/council/council.js" */
+import { showBoard } from "./board.js";
+import { councilNotices, setupButtons } from "./setup.js";
 
 /**
- * @param {Council} council
- * @param {() => Promise<Council>} load returns another for the board, which has its own feedback and buttons
+ * @param {import("../../state/council/council.js").Council} council
+ * @param {import("../../../../web/page/state/feedback.js").Feedback} feedback
  */
-export function councilCard(council, load) {
-  const { members, rules } = council.state.sitting, proxies = members.filter(({ holder }) => holder).length;
-  const open = () => council.feedback.run("board", async () => {
-    const { signal } = openBoard(await load(), false);
-    signal.addEventListener("abort", () => council.refresh());
-  });
+export function councilCard(council, feedback) {
+  const { loaded, sitting: { members, rules } } = council.state, proxies = members.filter(({ holder }) => holder).length;
   return box("card stack wide", heading("h2", t("council")), hint(t("councilHint")),
     members.length > 0 && h("p", { id: "council-summary" }, [
       t("councilCount", { n: members.length }), t("councilProxies", { n: proxies }),
@@ -24,8 +19,10 @@ export function councilCard(council, load) {
     ].join(" · ")),
     // The names show immediately whether a pasted list was read as intended.
     members.length > 0 && hint(members.map(({ name }) => name).join(" · "), { id: "council-names" }),
-    feedbackArea(council.feedback),
-    box("row",
-      members.length > 0 && button(t("councilBoard"), { id: "council-open", class: "tonal", icon: "people" }, open),
-      setupButtons(council, "")));
+    councilNotices(council),
+    feedbackArea(feedback),
+    loaded && box("row",
+      members.length > 0 && button(t("councilBoard"), { id: "council-open", class: "tonal", icon: "people" },
+        () => showBoard(council, false)),
+      setupButtons(council, feedback, "")));
 }

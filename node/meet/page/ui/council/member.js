@@ -3,52 +3,50 @@
 import { t } from "../../../../web/page/i18n.js";
 import { Feedback } from "../../../../web/page/state/feedback.js";
 import { openDialog } from "../../../../web/page/ui/dialogs.js";
+import { bindForm, draftNotice } from "../../../../web/page/ui/drafts.js";
 import { h } from "../../../../web/page/ui/elements.js";
-import {
-  actionForm, box, button, choice, feedbackArea, field, hint, select, submitButton,
-} from "../../../../web/page/ui/widgets.js";
+import { actionForm, box, button, choice, feedbackArea, field, hint, select } from "../../../../web/page/ui/widgets.js";
+import { memberOf, setTakingPart } from "../../state/council/council.js";
 import { describeMember, possibleHolders } from "../../state/council/describe.js";
+import { saveMember } from "../../state/council/edits.js";
+import { memberForm } from "../../state/council/forms.js";
+import { formButtons } from "./formbuttons.js";
 
-/** @import { Candidate, Council, Member, Note } from "../../state/council/council.js" */
+/** @import { Candidate, Council, Member } from "../../state/council/council.js" */
 
 /**
- * The fields keep what they had when the dialog opened, and only those that the chair changes are sent.
  * @param {Council} council
- * @param {number} id
+ * @param {Member} member
  * @param {boolean} beforeVote
  */
-export function editMember(council, id, beforeVote) {
-  const member = council.member(id), feedback = new Feedback();
-  if (!member) return;
-  const fields = memberFields(council, member, beforeVote);
-  /** @param {Record<string, unknown>} entered */
-  const save = async (entered) => {
-    const note = changesOf(member, entered);
-    if (Object.keys(note).length > 1) await council.note(note);
-    if (beforeVote) await council.setTakingPart(member, !entered.recused);
-    dialog.close();
-  };
-  const dialog = openDialog(member.name, ({ close }) => actionForm(feedback, "member-save", save,
-    fields,
-    feedbackArea(feedback),
-    box("row end",
-      button(t("cancel"), {}, close),
-      submitButton(feedback, t("pollSave"), { id: "member-save", class: "primary" }))), { class: "sheet activity" });
+export function editMember(council, { id, name }, beforeVote) {
+  const feedback = new Feedback();
+  openDialog(name, ({ close }) => {
+    const member = memberOf(council.state, id);
+    if (!member) return [h("p", { role: "alert" }, t("error_no_member")), box("row end", button(t("close"), {}, close))];
+    const form = memberForm(member);
+    return actionForm(feedback, "member-save", () => council.perform(saveMember, id).then(close),
+      memberFields(council, member),
+      // It is about one vote, so it is neither stored nor part of the draft.
+      beforeVote && choice({
+        id: "member-recused", type: "checkbox", role: "switch", checked: council.state.notTakingPart.includes(id),
+        onchange: ({ target }) => council.update(setTakingPart, id, !target.checked),
+      }, t("member_not_taking_part"), t("memberRecusedHint")),
+      draftNotice(council, form, { conflict: (changed) => describeField(council, member, changed) }),
+      feedbackArea(feedback),
+      formButtons(council, form, feedback, "member-save", close));
+  }, { class: "sheet activity" });
 }
 
 /**
+ * @param {Council} council
  * @param {Member} member
- * @param {Record<string, unknown>} entered
- * @returns {Note}
+ * @param {string} name of a field. A switch cannot be in conflict, because it has only one other value.
  */
-function changesOf(member, { participant, room, holder }) {
-  const matched = member.matched ? member.participant?.id : "";
-  return {
-    member: member.id,
-    ...typeof participant === "string" && participant !== matched && { participant },
-    ...Boolean(room) !== Boolean(member.in_room) && { in_room: Boolean(room) },
-    ...Number(holder) !== (member.holder ?? 0) && { holder: Number(holder) },
-  };
+function describeField({ state }, { holder, matched, participant }, name) {
+  const [label, value] = name === "holder" ? ["memberHolder", memberOf(state, holder)?.name]
+    : ["memberParticipant", matched && participant?.name];
+  return t("actionOn", { action: t(label), name: value || t("nobody") });
 }
 
 /** @param {Candidate} candidate */
@@ -58,29 +56,23 @@ const optionOf = ({ id, name, kind }) =>
 /**
  * @param {Council} council
  * @param {Member} member
- * @param {boolean} beforeVote
  */
-function memberFields(council, member, beforeVote) {
-  const { participant, matched, suggested, holder = 0 } = member, first = participant ?? suggested;
-  const candidates = [first ?? [], council.state.sitting.others.filter(({ id }) => id !== first?.id)].flat();
-  const holders = possibleHolders(council, member).map(({ id, name }) => ({ value: String(id), label: name }));
+function memberFields(council, member) {
+  const { state } = council, controls = bindForm(council, memberForm(member));
+  const { participant, matched, suggested } = member, first = participant ?? suggested;
+  const candidates = [first ?? [], state.sitting.others.filter(({ id }) => id !== first?.id)].flat();
+  const holders = possibleHolders(state, member).map(({ id, name }) => ({ value: String(id), label: name }));
   return [
-    h("p", {}, describeMember(council, member)),
+    h("p", {}, describeMember(state, member)),
     (!participant || matched) && box("stack tight",
-      field(t("memberParticipant"),
-        select({ id: "member-participant", name: "participant", defaultValue: participant?.id },
-          [{ value: "", label: t("nobody") }, ...candidates.map(optionOf)])),
+      field(t("memberParticipant"), select({ id: "member-participant", ...controls.select("participant") },
+        [{ value: "", label: t("nobody") }, ...candidates.map(optionOf)])),
       hint(t("memberParticipantHint"))),
-    choice({
-      id: "member-room", type: "checkbox", role: "switch", name: "room", defaultChecked: Boolean(member.in_room),
-    }, t("memberInRoom"), t("memberInRoomHint")),
+    choice({ id: "member-room", type: "checkbox", role: "switch", ...controls.checkbox("in_room") },
+      t("memberInRoom"), t("memberInRoomHint")),
     box("stack tight",
-      field(t("memberHolder"), select({ id: "member-holder", name: "holder", defaultValue: String(holder) },
+      field(t("memberHolder"), select({ id: "member-holder", ...controls.select("holder") },
         [{ value: "0", label: t("nobody") }, ...holders])),
       hint(t("memberHolderHint"))),
-    beforeVote && choice({
-      id: "member-recused", type: "checkbox", role: "switch", name: "recused",
-      defaultChecked: council.state.notTakingPart.includes(member.id),
-    }, t("member_not_taking_part"), t("memberRecusedHint")),
   ];
 }

@@ -25,7 +25,7 @@ export const agendaView = (agenda, polls) => h("div", { class: "stack tight", "d
   (polls?.moderates ?? true) && box("row",
     button(t("pollNew"), { id: "poll-new", icon: "add" }, () => editPoll(agenda)),
     polls && actionButton(agenda.feedback, t("council"), { id: "council-open", icon: "people" },
-      async () => openBoard(await agenda.readCouncil(), polls.isHost))),
+      () => openBoard(agenda.context, polls.isHost))),
   box("stack tight", agenda.state.polls.map((poll) => item(agenda, poll, polls))));
 
 /**

@@ -5,6 +5,7 @@ import { Feedback } from "../../../../web/page/state/feedback.js";
 import { openDialog } from "../../../../web/page/ui/dialogs.js";
 import { h } from "../../../../web/page/ui/elements.js";
 import { actionButton, box, button, feedbackArea, field, hint, select } from "../../../../web/page/ui/widgets.js";
+import { refreshCouncil, rollOf } from "../../state/council/council.js";
 import { warningsOf } from "../../state/council/describe.js";
 import { Electorate } from "../../state/polls/electorate.js";
 import { Terms } from "../../state/polls/terms.js";
@@ -74,11 +75,11 @@ function askAudience({ agenda }, poll, terms) {
  * @param {Poll} poll
  * @param {Terms} terms
  */
-async function askMembers(polls, poll, terms) {
-  const { agenda } = polls, council = await agenda.readCouncil(), { feedback } = council;
-  /** @param {() => void} close */
-  const open = (close) => agenda.open(poll, { ...council.roll, ...terms.state }).then(close, async (err) => {
-    await council.refresh(); // it shows who has just left
+function askMembers(polls, poll, terms) {
+  const { agenda } = polls;
+  /** @type {(council: import("../../state/council/council.js").Council, close: () => void) => Promise<void>} */
+  const open = (council, close) => agenda.open(poll, { ...rollOf(council.state), ...terms.state }).then(close, async (err) => {
+    await council.perform(refreshCouncil); // it shows who has just left
     throw err;
   });
   /** @param {() => void} close */
@@ -87,14 +88,14 @@ async function askMembers(polls, poll, terms) {
     close();
     askVoters(polls, poll, terms, voters);
   }
-  openBoard(council, polls.isHost, {
+  openBoard(agenda.context, polls.isHost, {
     title: poll.question,
-    footer: (close) => [
-      h("p", { id: "vote-warning", role: "status" }, warningsOf(council, poll.kind === "secret").join(" ")),
+    footer: ({ council, feedback, close }) => [
+      h("p", { id: "vote-warning", role: "status" }, warningsOf(council.state, poll.kind === "secret").join(" ")),
       termsFields(poll, terms, council.state.sitting.rules),
       box("row end",
         actionButton(feedback, t("voteOtherVoters"), { id: "vote-others", class: "plain" }, () => chooseOthers(close)),
-        actionButton(feedback, t("voteOpen"), { id: "vote-open", class: "primary" }, () => open(close))),
+        actionButton(feedback, t("voteOpen"), { id: "vote-open", class: "primary" }, () => open(council, close))),
     ],
   });
 }
