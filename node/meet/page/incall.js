@@ -3,14 +3,17 @@
 import { Attribute, Topic } from "../../web/page/client/extension.js";
 import { t } from "../../web/page/i18n.js";
 import { notify } from "../../web/page/state/extension.js";
-import { Groups } from "./state/groups/groups.js";
-import { Moderation } from "./state/moderation.js";
-import { Naming } from "./state/naming.js";
+import { groupsAnnounced, startGroups } from "./state/groups/groups.js";
+import { groupsAreOpen, ownGroup } from "./state/groups/overview.js";
+import { setGroupsOpen, startModeration } from "./state/moderation.js";
+import { startNaming } from "./state/naming.js";
+import { pendingOf } from "./state/pending.js";
 import { Polls } from "./state/polls/polls.js";
 import { followStream, noticesAnnounced } from "./state/streamnotice.js";
+import { handleOf } from "./ui/call/handles.js";
 import { requestLeave } from "./ui/call/leaving.js";
 import { participantActions } from "./ui/call/moderation.js";
-import { namingActions } from "./ui/call/naming.js";
+import { namingActions, resumeRename } from "./ui/call/naming.js";
 import { callParts } from "./ui/call/parts.js";
 
 /**
@@ -26,15 +29,25 @@ export function serveCall(context, call, renamed) {
   if (call.state.room.self.attributes[Attribute.ATTENDANCE]) {
     call.update(notify, t("attendanceNotice"), { important: true });
   }
-  const groups = new Groups(client, call), moderation = new Moderation(context, call, () => groups.open);
-  const polls = new Polls(client, call, groups), stream = followStream({ client, call });
-  const naming = new Naming(client, call, renamed);
+  const groups = startGroups(context, call), moderation = startModeration(context, call);
+  const place = { get open() { return groupsAreOpen(groups.state); }, get own() { return ownGroup(groups.state); } };
+  const polls = new Polls(client, call, place), stream = followStream({ client, call });
+  const naming = startNaming(context, call, renamed), pending = pendingOf({ call, moderation, groups });
+  groups.subscribe((state, before) => {
+    if (groupsAreOpen(state) !== groupsAreOpen(before)) moderation.update(setGroupsOpen, groupsAreOpen(state));
+  });
+  resumeRename(naming);
+  const features = {
+    context, pending, polls, groups: handleOf(groups, call),
+    moderation: handleOf(moderation, call), controls: handleOf(moderation, call),
+  };
   return {
-    parts: () => callParts(moderation, groups, polls),
-    actions: (participant) => [...namingActions(naming, participant), ...participantActions(moderation, participant)],
-    leave: () => requestLeave(moderation, groups.open, () => call.leave()),
+    parts: () => callParts(features),
+    actions: (participant) =>
+      [...namingActions(naming, participant, client.encrypted), ...participantActions(moderation, participant)],
+    leave: () => requestLeave(features.moderation, pending, () => call.leave()),
     serverMessage(topic, payload) {
-      if (topic === Topic.GROUPS && !payload.reload) groups.announced(payload);
+      if (topic === Topic.GROUPS && !payload.reload) groups.update(groupsAnnounced, payload);
       if (topic === Topic.POLLS) polls.announced();
       if (topic === Topic.NOTICES) stream.update(noticesAnnounced);
     },

@@ -1,7 +1,11 @@
 // @ts-check
 // The hosts' switches and menus for the whole meeting. Each shows the user's choice until the server reports another.
-import { Feedback } from "../../../web/page/state/feedback.js";
-import { Store } from "../../../web/page/state/store.js";
+import { STATUS } from "./hoststatus.js";
+import { confirmLock, isLocked, lockKeys } from "./lock.js";
+import { readAgain } from "./loop/polling.js";
+import { fail, runTask } from "./loop/tasks.js";
+
+/** @import { State } from "./moderation.js" */
 
 /** By the ID of each control. */
 const INITIAL = {
@@ -13,11 +17,14 @@ const INITIAL = {
  * @typedef {typeof INITIAL} Values
  * @typedef {keyof Values} Control
  *
- * @typedef {object} State
+ * @typedef {object} Controls
  * @property {Values} shown
  * @property {Values} reported by the server
- * @property {Control[]} sending has an entry for each change that has not been answered
+ * @property {Control[]} sending those whose request has not been answered
  */
+
+/** @type {Controls} */
+export const INITIAL_CONTROLS = { shown: INITIAL, reported: INITIAL, sending: [] };
 
 /** @type {Record<Control, (shown: Values) => [route: string, body: object] | undefined>} */
 const REQUESTS = {
@@ -43,27 +50,41 @@ const transcription = ({ "spoken-language": language, "transcript-on": transcrip
   ["/transcription", { on: true, language, transcript, minutes, ...change }];
 
 /**
- * @param {import("./moderation.js").Status} status
- * @param {import("../../../web/page/state/extension.js").Status} speech
+ * @param {Readonly<State>} state
  * @returns {Partial<Values>} without subtitles, the server has no language
  */
-export const reportedValues = (status, { state, transcript, minutes, language = "" }) => ({
-  lock: status.locked, "allow-screen": status.screen_share, webinar: Boolean(status.webinar),
-  "chat-history": Boolean(status.chat_history), "chat-mode": status.chat ?? "everyone",
-  "private-chat": status.private_chat ?? true,
-  "subtitles-on": state !== "stopped", "transcript-on": transcript, "minutes-on": minutes,
-  ...state !== "stopped" && { "spoken-language": language },
-});
+function reportedValues(state) {
+  const { status, call: { transcription: { state: phase, transcript, minutes, language = "" } } } = state;
+  return {
+    lock: isLocked(state), "allow-screen": status.screen_share, webinar: Boolean(status.webinar),
+    "chat-history": Boolean(status.chat_history), "chat-mode": status.chat ?? "everyone",
+    "private-chat": status.private_chat ?? true,
+    "subtitles-on": phase !== "stopped", "transcript-on": transcript, "minutes-on": minutes,
+    ...phase !== "stopped" && { "spoken-language": language },
+  };
+}
 
 /**
  * Shows a value only when it changes on the server, so that a report does not undo a change that is on its way there.
  * @param {State} state
- * @param {Partial<Values>} values
  */
-function report({ shown, reported, sending }, values) {
-  const changed = /** @type {[Control, unknown][]} */ (Object.entries(values))
+export function takeReport(state) {
+  const { controls } = state, { shown, reported, sending } = controls;
+  const changed = /** @type {[Control, unknown][]} */ (Object.entries(reportedValues(state)))
     .filter(([control, value]) => !sending.includes(control) && reported[control] !== value);
-  for (const copy of [shown, reported]) Object.assign(copy, Object.fromEntries(changed));
+  if (!changed.length) return;
+  controls.shown = { ...shown, ...Object.fromEntries(changed) };
+  controls.reported = { ...reported, ...Object.fromEntries(changed) };
+}
+
+/**
+ * The call itself reports the subtitles, and the lock of an encrypted meeting.
+ * @param {State} state
+ * @param {Readonly<State>} before
+ */
+export function followControls(state, before) {
+  const { transcription: status, room: { keys } } = state.call;
+  if (status !== before.call.transcription || keys?.locked !== before.call.room.keys?.locked) takeReport(state);
 }
 
 /**
@@ -71,55 +92,37 @@ function report({ shown, reported, sending }, values) {
  * @param {Control} control
  * @param {string | boolean} value
  */
-function show({ shown }, control, value) {
-  Object.assign(shown, { [control]: value });
+export function changeControl(state, control, value) {
+  const { controls } = state;
+  controls.shown = { ...controls.shown, [control]: value };
+  if (control === "lock") lockKeys(state, Boolean(value));
+  if (!controls.sending.includes(control)) send(state, control);
 }
 
-/** @extends {Store<State>} */
-export class HostControls extends Store {
-  feedback = new Feedback();
-  #command;
-  #read;
-  /** @type {Map<Control, Promise<void>>} the last change of each */
-  #changes = new Map();
-
-  /**
-   * @param {(route: string, body?: object) => Promise<void>} command
-   * @param {() => Partial<Values>} read returns what the server has reported
-   */
-  constructor(command, read) {
-    super({ shown: INITIAL, reported: INITIAL, sending: [] });
-    this.#command = command;
-    this.#read = read;
-  }
-
-  /** Call this when the server has reported something. */
-  follow() { this.update(report, this.#read()); }
-
-  /**
-   * Sends a control's changes one after another, and restores its value if the server refuses.
-   * @param {Control} control
-   * @param {string | boolean} value
-   */
-  async change(control, value) {
-    this.update(show, control, value);
-    this.set({ sending: [...this.state.sending, control] });
-    const previous = this.#changes.get(control) ?? Promise.resolve();
-    const sent = previous.then(() => this.feedback.run(control, () => this.#send(control)));
-    this.#changes.set(control, sent);
-    await sent;
-    this.set({ sending: this.state.sending.toSpliced(this.state.sending.indexOf(control), 1) });
-    this.follow();
-  }
-
-  /** @param {Control} control */
-  async #send(control) {
-    const request = REQUESTS[control](this.state.shown);
-    try {
-      if (request) await this.#command(...request);
-    } catch (err) {
-      this.update(show, control, this.state.reported[control]);
-      throw err;
-    }
-  }
+/**
+ * Sends a control's changes one after another, and restores its value if the server refuses.
+ * @param {State} state
+ * @param {Control} control
+ */
+function send(state, control) {
+  const { shown, sending } = state.controls, request = REQUESTS[control](shown);
+  if (!request) return;
+  state.controls.sending = [...sending, control];
+  /** @type {(later: State) => boolean} returns false if the user has chosen another value meanwhile, which it sends */
+  const settle = (later) => {
+    const { controls } = later, isLast = controls.shown[control] === shown[control];
+    controls.sending = controls.sending.filter((other) => other !== control);
+    if (!isLast) send(later, control);
+    return isLast;
+  };
+  runTask(state, ({ client }) => client.post(...request), (later) => {
+    if (!settle(later)) return;
+    readAgain(later, STATUS);
+    if (control === "lock" && shown.lock) confirmLock(later);
+  }, (later, err) => {
+    if (!settle(later)) return;
+    later.controls.shown = { ...later.controls.shown, [control]: later.controls.reported[control] };
+    takeReport(later);
+    fail(later, err);
+  });
 }

@@ -1,6 +1,11 @@
 // @ts-check
 // Who is kept out of the meeting, as its hosts see it: the waiting room, removed participants and the lock.
 import { t } from "../../../web/page/i18n.js";
+import { decideOnKeys, notify } from "../../../web/page/state/extension.js";
+import { command } from "./hoststatus.js";
+import { updateCall } from "./loop/incall.js";
+
+/** @import { State } from "./moderation.js" */
 
 /**
  * @typedef {object} Visitor
@@ -40,7 +45,7 @@ export function describeWaiting(waiting) {
 
 /**
  * Says who is kept out, and for how long.
- * @param {import("./moderation.js").Status} status
+ * @param {import("./hoststatus.js").Status} status
  * @returns {string} empty if there is no restriction
  */
 export function describeRestrictions({ locked, screening, waiting, removed = [] }) {
@@ -48,4 +53,33 @@ export function describeRestrictions({ locked, screening, waiting, removed = [] 
   const keys = [locked && "restrictionLock", anyoneOut && "restrictionOut", screening && !locked && "restrictionLink"];
   const sentences = keys.flatMap((key) => (key ? [t(key)] : []));
   return sentences.length > 0 ? [...sentences, t("restrictionEnd")].join(" ") : "";
+}
+
+/**
+ * Spares the user a second question, about the key of someone who comes during a lock.
+ * @param {State} state
+ * @param {Pick<Visitor, "id" | "name">[]} visitors an ID is the start of an identity
+ */
+function expectKeys(state, visitors) {
+  const expected = visitors.map(({ id, name }) => ({ prefix: `${id}-`, name }));
+  updateCall(state, decideOnKeys, { kind: "expect", visitors: expected });
+}
+
+/**
+ * @param {State} state
+ * @param {"admit" | "refuse"} decision
+ * @param {Visitor[]} visitors those on screen, so that "all" leaves out one who has arrived since
+ */
+export function decideOnVisitors(state, decision, visitors) {
+  if (decision === "admit") expectKeys(state, visitors);
+  command(state, `/${decision}`, { ids: visitors.map(({ id }) => id) });
+}
+
+/**
+ * @param {State} state
+ * @param {Pick<Visitor, "id" | "name">} removed
+ */
+export function readmit(state, { id, name }) {
+  expectKeys(state, [{ id, name }]);
+  command(state, "/readmit", { ids: [id] }, (later) => updateCall(later, notify, t("readmitDone", { name })));
 }

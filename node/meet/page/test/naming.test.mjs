@@ -3,14 +3,22 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ApiError } from "../client/api.js";
 import { Entrance } from "../state/entrance.js";
-import { Naming, namingOffer } from "../state/naming.js";
+import { nameForm, namingOffer, saveName, startNaming, unfinishedRenames } from "../state/naming.js";
 import { Attribute, Kind } from "../../../web/page/client/messages.js";
 import { participantOf } from "../../../web/page/client/participant.js";
+import { editFields, resolveConflicts } from "../../../web/page/state/drafts.js";
 import { role, startCall } from "./meetcall.mjs";
 import { crowd, info } from "../../../../bench/e2e/test/pagecall.mjs";
 
 const guest = (name, suffix = "guest") =>
   ({ name: `${name} (${suffix})`, attributes: { [Attribute.GUEST]: "true", [Attribute.NAME]: name } });
+
+const type = (naming, participant, name) => naming.update((state) => editFields(state, nameForm(state, participant), { name }));
+
+function rename(naming, participant, name) {
+  type(naming, participant, name);
+  return naming.perform(saveName, participant);
+}
 
 test("a guest renames only themselves, and a host or co-host only a caller", () => {
   const offer = (self, other) => {
@@ -28,8 +36,8 @@ for (const [who, self, count, notified] of [
   ["a host of a large meeting", role("host"), 30, true],
 ]) {
   test(`${who} is ${notified ? "" : "not "}notified of each new name`, (t) => {
-    const { call, client } = startCall(t, self, [info("ada", guest("Ada")), ...crowd(count)]);
-    new Naming(client, call, assert.fail);
+    const { call, context } = startCall(t, self, [info("ada", guest("Ada")), ...crowd(count)]);
+    startNaming(context, call, assert.fail);
     call.change("new", guest("New"));
     call.change("me", { ...self, name: "Myself" });
     for (const name of [guest("Ada", "invitée"), guest("Mayor"), guest("Eve")]) call.change("ada", name);
@@ -40,15 +48,32 @@ for (const [who, self, count, notified] of [
 
 test("a reconnect uses the name that the server has accepted, and the next join that of the form", async (t) => {
   const { call, client, context } = startCall(t, guest("Ada")), entrance = new Entrance(context);
-  const naming = new Naming(client, call, (name) => entrance.rename(name)), visitor = { name: "Ada", tab: "1" };
+  const naming = startNaming(context, call, (name) => entrance.rename(name)), visitor = { name: "Ada", tab: "1" };
   const reconnectsAs = (who) => entrance.reenter(who).then(() => client.takePosts().at(-1)[1].name);
   Object.assign(client.routes, { "/join": { token: "T" }, "/name": new ApiError("rate_limited") });
-  await assert.rejects(naming.renameSelf("Eve"));
+  await assert.rejects(rename(naming, call.state.room.self, "Eve"));
   assert.equal(await reconnectsAs(visitor), "Ada");
   client.routes["/name"] = { name: "Ada King" };
-  await naming.renameSelf("Ada   King");
+  await rename(naming, call.state.room.self, "Ada   King");
   assert.deepEqual([await reconnectsAs(visitor), call.notices], ["Ada King", ["You are now called Ada King."]]);
   const next = { name: "Bob", tab: "2" };
   await entrance.enter(next);
   assert.equal(await reconnectsAs(next), "Bob");
+});
+
+test("a caller's name is not replaced unseen, and its draft outlasts a reload but not the caller", async (t) => {
+  const phone = (name) => ({ kind: Kind.SIP, name });
+  const { call, client, context } = startCall(t, role("host"), [info("caller", phone("+33 1"))]);
+  const caller = call.state.room.participants.get("caller");
+  type(startNaming(context, call, assert.fail), caller, "Paul");
+  const naming = startNaming(context, call, assert.fail);
+  assert.deepEqual(unfinishedRenames(naming.state), [caller]);
+  call.change("caller", phone("Pauline (+33 1)"));
+  await assert.rejects(naming.perform(saveName, caller), { kind: "draftConflict" });
+  naming.update((state) => resolveConflicts(state, nameForm(state, caller), "mine"));
+  await naming.perform(saveName, caller);
+  assert.deepEqual(client.takePosts(), [["/name", { identity: "caller", name: "Paul", seen: "Pauline (+33 1)" }]]);
+  type(naming, caller, "Paulo");
+  call.join(info("me", role("host")), []);
+  assert.deepEqual(startNaming(context, call, assert.fail).state.drafts, {});
 });

@@ -1,8 +1,8 @@
 // @ts-check
 // What another page may read of a call's state, and the transitions that it may ask for.
+import { addAnnouncement } from "./chat.js";
 import { isCompanion } from "./silence.js";
 
-export { addAnnouncement } from "./chat.js";
 export { UNNAMED, limitCompanion } from "./companion.js";
 export { confirmDecision, decideOnKeys } from "./keydecisions.js";
 export { capital } from "./names.js";
@@ -12,7 +12,7 @@ export { privacyNotices } from "./privacy.js";
 export { hasRoomMicrophone } from "./roommicrophone.js";
 export { languageMenu } from "./spokenlanguage.js";
 export { pendingInChat } from "./unsent.js";
-export { isCompanion };
+export { addAnnouncement, isCompanion };
 
 /**
  * @typedef {import("./call.js").CallState} CallState
@@ -27,7 +27,7 @@ export { isCompanion };
 /** @param {Readonly<CallState>} state */
 const partsOf = (state) => ({
   room: state.room, meeting: state.meeting, panel: state.panel, messages: state.chat.messages,
-  transcription: state.subtitles.status, companion: isCompanion(state),
+  deleted: state.chat.deleted, transcription: state.subtitles.status, companion: isCompanion(state),
 });
 
 /**
@@ -54,4 +54,15 @@ export function retitle({ meeting }, title) {
  */
 export function markStreamed({ meeting }, streamed) {
   meeting.streamed = streamed;
+}
+
+/**
+ * Like addAnnouncement, for one that the user has seen in another room, and that is therefore not unread.
+ * @param {CallState} state
+ * @param {Parameters<typeof addAnnouncement>[1]} announcement
+ */
+export function addSeenAnnouncement(state, announcement) {
+  const { unread } = state.chat;
+  addAnnouncement(state, announcement);
+  state.chat.unread = unread;
 }

@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as settle } from "node:timers/promises";
-import { Groups } from "../../../meet/page/state/groups/groups.js";
+import { startGroups } from "../../../meet/page/state/groups/groups.js";
+import { acceptInvitation, useAudio } from "../../../meet/page/state/groups/requests.js";
+import { handleOf } from "../../../meet/page/ui/call/handles.js";
 import { groupCards } from "../../../meet/page/ui/groups/cards.js";
 import { Action, Attribute, ParticipantState } from "../client/messages.js";
 import { Session } from "../client/session.js";
@@ -150,22 +152,22 @@ test("the list shows who sits together, while the room's device is there", () =>
 });
 
 test("a group asks a companion, who has audio only until the step that reports the main room", async (t) => {
-  const { call, client, pass } = startCall(t, OWN_ATTRIBUTES), list = [{ id: "a", name: "A" }];
+  const { call, client, context, pass } = startCall(t, OWN_ATTRIBUTES), list = [{ id: "a", name: "A" }];
   const move = (name) => call.join(info("me", { ...OWN_ATTRIBUTES, sid: `PA_${name}` }), ["ada"], { name });
   client.routes["/groups"] = { groups: list, own: "", invited: "a", left_ms: 0 };
   call.update(chooseCompanion, true);
-  const groups = new Groups(client, call), card = () => groupCards(groups).map((each) => each.text).join("");
+  const groups = startGroups(context, call), card = () => groupCards(handleOf(groups, call)).map((each) => each.text).join("");
   await pass();
   assert.deepEqual([card(), client.takePosts()], [text("groupsInvited", { name: "A" }), []]);
 
   client.routes["/groups/choose"] = new Error("refused");
-  await assert.rejects(groups.accept("a", true));
+  await assert.rejects(groups.perform(acceptInvitation, "a", true));
   move("main-group-a");
   assert(isCompanion(call.state), "a failed request has suspended the mode");
   move("main");
 
   client.routes["/groups/choose"] = {};
-  await groups.accept("a", true);
+  await groups.perform(acceptInvitation, "a", true);
   assert(isCompanion(call.state), "the audio starts before the move");
   call.take();
   move("main-group-a");
@@ -178,7 +180,7 @@ test("a group asks a companion, who has audio only until the step that reports t
   move("main-group-a");
   await pass(1000);
   assert(card().endsWith(text("groupsWithoutAudio")), "the last answer holds for the next groups");
-  groups.useAudio(true);
+  groups.update(useAudio, true);
   assert(!isCompanion(call.state));
 });
 

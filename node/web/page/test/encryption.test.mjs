@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { leadsElsewhere, repair } from "../../../meet/page/client/links.js";
-import { Debrief } from "../../../meet/page/state/groups/debrief.js";
+import { keptChatsOf } from "../../../meet/page/state/groups/debrief.js";
+import { startGroups } from "../../../meet/page/state/groups/groups.js";
+import { startCall } from "../../../meet/page/test/meetcall.mjs";
 import { NO_KEY } from "../client/encryption/status.js";
 import { Roster } from "../client/roster.js";
 import { receiveMessage } from "../state/chat.js";
@@ -97,12 +99,16 @@ test("every screen has the name that the list has, whatever the node's attribute
   assert.equal(roster.participants.get("eve").shortName, "Eve (guest)");
 });
 
-test("the chat of a group is kept in memory only", () => {
-  const call = start(), stored = new Map();
-  const debrief = new Debrief(call, () => "Group 1", { get: (key) => stored.get(key), set: stored.set.bind(stored) });
+test("the chat of a group is kept in memory only", async (t) => {
+  const { call, client, context, pass } = startCall(t);
+  client.routes["/groups"] = { groups: [{ id: "a", name: "Group 1" }], own: "a", left_ms: 0 };
+  call.report({ name: "main-group-a", keys: statusOf("ada", "me", "bob") });
+  const groups = startGroups(context, call);
+  await pass();
   call.update(receiveMessage, { id: "1", from: "ada", text: "secret" });
-  call.report({ name: "other" });
-  assert.deepEqual([debrief.chats[0].messages[0].text, /secret/.test([...stored.values()].join())], ["secret", false]);
+  call.report({ name: "main" });
+  assert.equal(keptChatsOf(groups.state)[0].messages[0].text, "secret");
+  assert.doesNotMatch(JSON.stringify({ ...sessionStorage }), /secret/);
 });
 
 test("a missing key and a key without a participant are reported once they last", () => {

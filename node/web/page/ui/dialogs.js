@@ -42,8 +42,8 @@ export function openDialog(title, view, props, escape) {
   return dialog;
 }
 
-/** @param {string[]} sentences */
-const pendingList = (sentences) => sentences.length > 0
+/** @param {string[]} sentences as for confirmed */
+export const pendingList = (sentences) => sentences.length > 0
   && h("ul", { id: "pending", class: "alert pending" }, sentences.map((text) => h("li", { key: text }, text)));
 
 /**

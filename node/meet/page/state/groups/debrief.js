@@ -1,104 +1,108 @@
 // @ts-check
 // What stays of the groups in this tab: the chat of each group that the user has left, and the hosts' messages to all
 // groups. The nodes keep neither.
-import { serverTime } from "../../../../web/page/client/extension.js";
 import { t } from "../../../../web/page/i18n.js";
-import { addAnnouncement, cue, notify } from "../../../../web/page/state/extension.js";
-import { Store } from "../../../../web/page/state/store.js";
+import { addAnnouncement, addSeenAnnouncement, cue, notify } from "../../../../web/page/state/extension.js";
+import { updateCall } from "../loop/incall.js";
+import { runTask } from "../loop/tasks.js";
+import { groupOfRoom } from "./room.js";
 
-/** @import { CallState, Message } from "../../../../web/page/state/extension.js" */
+/** @import { Message } from "../../../../web/page/state/extension.js" */
+/** @import { IO, State } from "./groups.js" */
 
 /**
  * @typedef {{room: string, title: string, messages: Message[]}} KeptChat
  * @typedef {{id: string, from: string, text: string, timestamp: number}} Announcement
- * @typedef {{identity: string, chats: KeptChat[], announcements: Announcement[]}} State identity is the user's. They
+ * @typedef {{identity: string, chats: KeptChat[], announcements: Announcement[]}} Debrief identity is the user's. They
  *   get another after they have left the meeting, and then nothing of this.
  */
 
+const STORAGE_KEY = "debrief";
 /** Older ones leave the page. Both exceed a day's workshop. */
 const CHAT_LIMIT = 10, ANNOUNCEMENT_LIMIT = 50;
 
 /**
- * @param {State} state
- * @param {KeptChat} chat
- * @param {ReadonlySet<string>} deleted the keys of the messages that a host has deleted
+ * @param {IO["memory"]} memory
+ * @param {string} identity
+ * @returns {Debrief}
  */
-function keep(state, chat, deleted) {
-  const earlier = (state.chats.find(({ room }) => room === chat.room)?.messages ?? [])
+export function loadDebrief(memory, identity) {
+  const stored = JSON.parse(memory.get(STORAGE_KEY) ?? "{}");
+  return { chats: [], announcements: [], ...stored.identity === identity && stored, identity };
+}
+
+/** @param {State} state */
+function store(state) {
+  // A browser writes its storage to disk, where the text and the files' keys of an encrypted chat must not be.
+  const text = JSON.stringify({ ...state.debrief, ...state.call.room.keys && { chats: [] } });
+  runTask(state, ({ memory }) => memory.set(STORAGE_KEY, text));
+}
+
+/**
+ * Erases what an earlier visit has stored, and shows what this one has.
+ * @param {State} state
+ */
+export function resumeDebrief(state) {
+  store(state);
+  restoreAnnouncements(state);
+}
+
+/**
+ * @param {Debrief} debrief
+ * @param {KeptChat} chat
+ * @param {ReadonlySet<string>} deleted the keys of the messages that have been deleted
+ */
+function keep(debrief, chat, deleted) {
+  const earlier = (debrief.chats.find(({ room }) => room === chat.room)?.messages ?? [])
     .filter(({ key }) => !deleted.has(key));
   const own = chat.messages.filter(({ from, delivery }) => from !== "" && !["failed", "uploading"].includes(delivery));
   const messages = [...earlier.filter(({ key }) => !chat.messages.some((message) => message.key === key)), ...own]
     .sort((a, b) => a.timestamp - b.timestamp);
-  const others = state.chats.filter(({ room }) => room !== chat.room);
-  state.chats = messages.length > 0 ? [...others, { ...chat, messages }].slice(-CHAT_LIMIT) : others;
+  const others = debrief.chats.filter(({ room }) => room !== chat.room);
+  debrief.chats = messages.length > 0 ? [...others, { ...chat, messages }].slice(-CHAT_LIMIT) : others;
 }
 
 /**
- * @param {CallState} state
- * @param {Announcement[]} announcements
+ * A group's chat is also kept as it changes, because a reload can coincide with the return.
+ * @param {State} state
+ * @param {Readonly<State>} before
  */
-function show(state, announcements) {
-  for (const { id, from: name, text, timestamp } of announcements) {
-    addAnnouncement(state, { id, name, marks: t("groupsToAll"), text, timestamp });
+export function keepChats(state, before) {
+  const moved = state.call.room.name !== before.call.room.name;
+  if (!moved && state.call.messages === before.call.messages) return;
+  const { room: { name: room }, messages, deleted } = (moved ? before : state).call;
+  const title = state.names[groupOfRoom(room)];
+  if (title) {
+    keep(state.debrief, { room, title, messages }, deleted);
+    store(state);
   }
+  if (moved) restoreAnnouncements(state);
 }
 
 /**
- * Those that the user has seen are not unread again in the next room.
- * @param {CallState} state
- * @param {Announcement[]} announcements
+ * The user's room has its own chat.
+ * @param {Readonly<State>} state
  */
-function showAgain(state, announcements) {
-  const { unread } = state.chat;
-  show(state, announcements);
-  state.chat.unread = unread;
+export const keptChatsOf = ({ debrief, call }) => debrief.chats.filter(({ room }) => room !== call.room.name);
+
+/** @param {Announcement} announcement */
+const inChat = ({ id, from: name, text, timestamp }) => ({ id, name, marks: t("groupsToAll"), text, timestamp });
+
+/** @param {State} state */
+function restoreAnnouncements(state) {
+  for (const announcement of state.debrief.announcements) updateCall(state, addSeenAnnouncement, inChat(announcement));
 }
 
-/** @extends {Store<State>} */
-export class Debrief extends Store {
-  #call;
-  #memory;
-
-  /**
-   * @param {import("../../../../web/page/state/extension.js").CallStore} call
-   * @param {(room: string) => string | undefined} titleOf returns the name of a room's group
-   * @param {{get: (key: string) => string | null, set: (key: string, value: string) => void}} memory
-   */
-  constructor(call, titleOf, memory) {
-    const { identity } = call.state.room.self, stored = JSON.parse(memory.get("debrief") ?? "{}");
-    super({ chats: [], announcements: [], ...stored.identity === identity && stored, identity });
-    this.#call = call;
-    this.#memory = memory;
-    this.#save(() => {});
-    call.update(showAgain, this.state.announcements);
-    // A group's chat is also saved as it changes, because a reload can coincide with the return.
-    call.subscribe((now, before) => {
-      const moved = now.room.name !== before.room.name;
-      const { room: { name: room }, chat: { messages, deleted } } = moved ? before : now, title = titleOf(room);
-      const due = moved || messages !== before.chat.messages;
-      if (title && due) this.#save((state) => keep(state, { room, title, messages }, deleted));
-      if (moved) call.update(showAgain, this.state.announcements);
-    });
-  }
-
-  /** The user's room has its own chat. */
-  get chats() { return this.state.chats.filter(({ room }) => room !== this.#call.state.room.name); }
-
-  /** @param {{id: string, from?: string, text: string}} message */
-  announce({ id, from = "", text }) {
-    const announcement = { id, from, text, timestamp: serverTime() };
-    this.#save((state) => { state.announcements = [...state.announcements, announcement].slice(-ANNOUNCEMENT_LIMIT); });
-    this.#call.update((state) => {
-      show(state, [announcement]);
-      notify(state, t("groupsMessageFrom", { from, text }), { important: true });
-      cue(state, "message");
-    });
-  }
-
-  /** @param {(state: State) => void} transition */
-  #save(transition) {
-    this.update(transition);
-    // A browser writes its storage to disk, where the text and the files' keys of an encrypted chat must not be.
-    this.#memory.set("debrief", JSON.stringify({ ...this.state, ...this.#call.state.room.keys && { chats: [] } }));
-  }
+/**
+ * @param {State} state
+ * @param {Omit<Announcement, "timestamp">} message it arrives again if its sender has retried
+ */
+export function messageReceived(state, message) {
+  const { debrief } = state, announcement = { ...message, timestamp: state.serverTime };
+  if (debrief.announcements.some(({ id }) => id === message.id)) return;
+  debrief.announcements = [...debrief.announcements, announcement].slice(-ANNOUNCEMENT_LIMIT);
+  store(state);
+  updateCall(state, addAnnouncement, inChat(announcement));
+  updateCall(state, notify, t("groupsMessageFrom", { from: message.from, text: message.text }), { important: true });
+  updateCall(state, cue, "message");
 }

@@ -19,7 +19,7 @@ export const MAIN_ROOM = -1;
  *
  * @typedef {object} Layout
  * @property {string[]} names
- * @property {ReadonlyMap<string, {id: string, group: number}>} seats by person
+ * @property {Readonly<Record<string, {id: string, group: number}>>} seats by person
  * @property {string[][]} parties as in a plan. Each is always in one group.
  */
 
@@ -39,14 +39,14 @@ export const defaultName = (index) => t("groupNumber", { n: index + 1 });
 export const layoutOf = ({ groups, parties = [] } = { groups: [] }) => ({
   parties,
   names: groups.map(({ name }) => name),
-  seats: new Map(groups.flatMap(({ members }, group) => members.map(({ id }) => [personOf(id), { id, group }]))),
+  seats: Object.fromEntries(groups.flatMap(({ members }, group) => members.map(({ id }) => [personOf(id), { id, group }]))),
 });
 
 /**
  * @param {Readonly<Layout>} layout
  * @param {string} id
  */
-export const groupOf = ({ seats }, id) => seats.get(personOf(id))?.group ?? MAIN_ROOM;
+export const groupOf = ({ seats }, id) => seats[personOf(id)]?.group ?? MAIN_ROOM;
 
 /**
  * Returns a person and those who stay with them.
@@ -62,7 +62,7 @@ export const partyOf = ({ parties }, id) =>
  */
 export const groupsOf = ({ names, seats }) => names.map((name, i) => ({
   name: name.trim() || defaultName(i),
-  members: [...seats.values()].filter(({ group }) => group === i).map(({ id }) => id),
+  members: Object.values(seats).filter(({ group }) => group === i).map(({ id }) => id),
 }));
 
 /**
@@ -71,7 +71,7 @@ export const groupsOf = ({ names, seats }) => names.map((name, i) => ({
  */
 export function resize(layout, count) {
   layout.names = Array.from({ length: count }, (_, i) => layout.names[i] ?? defaultName(i));
-  layout.seats = new Map([...layout.seats].filter(([, { group }]) => group < count));
+  layout.seats = Object.fromEntries(Object.entries(layout.seats).filter(([, { group }]) => group < count));
 }
 
 /**
@@ -89,8 +89,8 @@ export function rename(layout, group, name) {
  * @param {number} group
  */
 export function assign(layout, ids, group) {
-  const seats = new Map(layout.seats);
-  for (const id of ids.flatMap((one) => partyOf(layout, one))) seats.set(personOf(id), { id, group });
+  const seats = { ...layout.seats };
+  for (const id of ids.flatMap((one) => partyOf(layout, one))) seats[personOf(id)] = { id, group };
   layout.seats = seats;
 }
 
@@ -119,19 +119,30 @@ export function accompany(layout, ids, interpreter) {
 }
 
 /**
+ * Returns a generator of numbers from 0 to 1, with the constants of Park and Miller's "minimal standard".
+ * @param {number} seed from 0 to 1
+ */
+function sequenceFrom(seed) {
+  const modulus = 2 ** 31 - 1;
+  let value = 1 + Math.floor(seed * (modulus - 1));
+  return () => (value = (value * 48271) % modulus) / modulus;
+}
+
+/**
  * Gives the smallest groups to those who have no place yet, in random order.
  * @param {Layout} layout
  * @param {string[]} ids of everyone who is present
- * @param {() => number} random from 0 to 1
+ * @param {number} seed from 0 to 1
  */
-export function distribute(layout, ids, random) {
+export function distribute(layout, ids, seed) {
+  const random = sequenceFrom(seed);
   const sizes = layout.names.map((_, group) => ids.filter((id) => groupOf(layout, id) === group).length);
-  const waiting = [...new Set(ids)].filter((id) => !layout.seats.has(personOf(id))), seats = new Map(layout.seats);
+  const waiting = [...new Set(ids)].filter((id) => !layout.seats[personOf(id)]), seats = { ...layout.seats };
   while (waiting.length) {
     const [drawn] = waiting.splice(Math.floor(random() * waiting.length), 1), group = sizes.indexOf(Math.min(...sizes));
-    if (seats.has(personOf(drawn))) continue; // with their party
+    if (seats[personOf(drawn)]) continue; // with their party
     for (const id of partyOf(layout, drawn)) {
-      seats.set(personOf(id), { id, group });
+      seats[personOf(id)] = { id, group };
       if (ids.includes(id)) sizes[group]++;
     }
   }

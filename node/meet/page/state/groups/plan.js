@@ -31,7 +31,7 @@ export const LISTS_REFUSED = "lists_refused";
  * @returns {Promise<Fields>}
  */
 async function read({ client }) {
-  /** @type {import("./groups.js").Overview} */
+  /** @type {import("./overview.js").Overview} */
   const { plan } = await client.request("GET", "/groups?people");
   const groups = (plan?.groups ?? [])
     .map(({ name, members }) => ({ name, list: members.map(({ email }) => email).join("\n") }));

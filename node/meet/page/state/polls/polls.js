@@ -56,7 +56,7 @@ export class Polls extends Store {
   /**
    * @param {import("../../client/api.js").MeetingClient} client
    * @param {import("../../../../web/page/state/extension.js").CallStore} call
-   * @param {Pick<import("../groups/groups.js").Groups, "open" | "own">} groups
+   * @param {{open: boolean, own: unknown}} groups
    */
   constructor(client, call, groups) {
     super({ current: null, earlier: false, newResult: false });

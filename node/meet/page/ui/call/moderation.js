@@ -4,19 +4,21 @@ import { t } from "../../../../web/page/i18n.js";
 import { confirmed } from "../../../../web/page/ui/dialogs.js";
 import { h, memo } from "../../../../web/page/ui/elements.js";
 import { actionButton, box, button, feedbackArea, heading, hint } from "../../../../web/page/ui/widgets.js";
-import { describeRestrictions } from "../../state/waitingroom.js";
+import { applyOffer, changesSince, lowerAll, muteAll, offersOf } from "../../state/offers.js";
+import { dismissInterruption } from "../../state/outputs.js";
+import { describeRestrictions, readmit } from "../../state/waitingroom.js";
 import { waitingList } from "./waitingroom.js";
 
-/** @import { Moderation } from "../../state/moderation.js" */
+/** @import { Moderation } from "./handles.js" */
 
 /**
  * The part above the participants.
  * @param {Moderation} moderation
  */
 export function moderationView(moderation) {
-  const { feedback, state } = moderation;
-  return memo("moderation", [state, feedback.state], () => {
-    const restrictions = describeRestrictions(state.status);
+  const { loop, feedback } = moderation, { status } = loop.state;
+  return memo("moderation", [status, feedback.state], () => {
+    const restrictions = describeRestrictions(status);
     return box("moderation stack tight",
       feedbackArea(feedback),
       waitingList(moderation),
@@ -24,15 +26,15 @@ export function moderationView(moderation) {
       restrictions && hint(restrictions, { id: "restrictions" }),
       box("row fill",
         actionButton(feedback, t("muteAll"), { id: "mute-all", class: "small", icon: "mic-off" },
-          () => moderation.muteAll()),
+          () => loop.perform(muteAll)),
         actionButton(feedback, t("lowerAll"), { id: "lower-all", class: "small", icon: "hand" },
-          () => moderation.lowerAll())));
+          () => loop.perform(lowerAll))));
   });
 }
 
 /** @param {Moderation} moderation */
 function removedList(moderation) {
-  const { removed = [] } = moderation.state.status;
+  const { removed = [] } = moderation.loop.state.status;
   return removed.length > 0 && box("removals stack tight",
     heading("h3", t("removedList")),
     h("ul", { id: "removed-list", role: "list" }, removed.map(({ id, name: given }) => {
@@ -42,20 +44,21 @@ function removedList(moderation) {
         actionButton(moderation.feedback, t("readmit"), {
           key: `readmit ${id}`, class: "readmit plain small",
           "aria-label": t("actionOn", { action: t("readmit"), name }),
-        }, () => moderation.readmit({ id, name })));
+        }, () => moderation.loop.perform(readmit, { id, name })));
     })));
 }
 
 /**
- * @param {Moderation} moderation
+ * @param {Moderation["loop"]} loop
  * @param {import("../../../../web/page/client/extension.js").Participant} participant
  * @returns {import("../../../../web/page/ui/extension.js").Action[]}
  */
-export const participantActions = (moderation, participant) => moderation.offersFor(participant).map((offer) => {
+export const participantActions = (loop, participant) => offersOf(loop.state, participant).map((offer) => {
   const { name } = participant, danger = offer.name === "remove";
   async function run() {
-    const agreed = !danger || await confirmed(t("removeQuestion", { name }), t("removeConsequence"), t("remove"));
-    if (agreed) await moderation.apply(offer, participant);
+    const agreed = !danger || await confirmed(t("removeQuestion", { name }), t("removeConsequence"), t("remove"),
+      () => changesSince(loop.state, participant));
+    if (agreed) await loop.perform(applyOffer, offer, participant);
   }
   return { label: t(offer.name), run, danger, direct: offer.route === "/floor" };
 });
@@ -66,6 +69,6 @@ export const participantActions = (moderation, participant) => moderation.offers
  */
 export const interruptionCard = (moderation) => ({
   id: "recording-interrupted", level: "act", live: { role: "alert" },
-  text: moderation.state.interruption && t("recordingInterrupted"),
-  controls: button(t("dismiss"), { class: "small" }, () => moderation.dismissInterruption()),
+  text: moderation.loop.state.interruption && t("recordingInterrupted"),
+  controls: button(t("dismiss"), { class: "small" }, () => moderation.loop.update(dismissInterruption)),
 });

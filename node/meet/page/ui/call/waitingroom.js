@@ -5,11 +5,11 @@ import { openPanel } from "../../../../web/page/state/extension.js";
 import { h } from "../../../../web/page/ui/elements.js";
 import { focus } from "../../../../web/page/ui/render.js";
 import { actionButton, box, button, heading, hint } from "../../../../web/page/ui/widgets.js";
-import { describeVisitor, describeWaiting, knocking } from "../../state/waitingroom.js";
+import { decideOnVisitors, describeVisitor, describeWaiting, knocking } from "../../state/waitingroom.js";
 import { answerOf, cardAction } from "./cardbuttons.js";
 
 /** @import { View } from "../../../../web/page/ui/elements.js" */
-/** @import { Moderation } from "../../state/moderation.js" */
+/** @import { Moderation } from "./handles.js" */
 
 const TITLE_ID = "waiting-title";
 
@@ -18,11 +18,11 @@ const TITLE_ID = "waiting-title";
  * @returns {import("../../../../web/page/ui/extension.js").Card}
  */
 export function waitingCard(moderation) {
-  const { waiting } = moderation.state.status, first = knocking(waiting).at(0), label = t("admit");
+  const { waiting } = moderation.loop.state.status, first = knocking(waiting).at(0), label = t("admit");
   const admit = first && cardAction(moderation, "people", label, {
     id: "waiting-admit", class: "primary small", "data-subject": first.id,
     "aria-label": t("actionOn", { action: label, name: first.name }),
-  }, () => moderation.decide("admit", [first]));
+  }, () => moderation.loop.perform(decideOnVisitors, "admit", [first]));
   const showList = () => {
     moderation.call.update(openPanel, "people");
     focus(TITLE_ID);
@@ -36,13 +36,14 @@ export function waitingCard(moderation) {
 
 /** @param {Moderation} moderation */
 export function waitingList(moderation) {
-  const { feedback, state: { status: { waiting } } } = moderation, all = knocking(waiting);
+  const { loop, feedback } = moderation, { waiting } = loop.state.status, all = knocking(waiting);
   return waiting.length > 0 && h("div", { class: "waiting-room stack tight", "data-focus-fallback": TITLE_ID },
     heading("h3", t("waitingRoomCount", { n: waiting.length }), { id: TITLE_ID }),
     all.length > 1 && box("row fill",
-      actionButton(feedback, t("admitAll"), { id: "admit-all", class: "small" }, () => moderation.decide("admit", all)),
+      actionButton(feedback, t("admitAll"), { id: "admit-all", class: "small" },
+        () => loop.perform(decideOnVisitors, "admit", all)),
       actionButton(feedback, t("refuseAll"), { id: "refuse-all", class: "small" },
-        () => moderation.decide("refuse", all))),
+        () => loop.perform(decideOnVisitors, "refuse", all))),
     h("ul", { id: "waiting-list", role: "list" }, waiting.map((visitor) => row(moderation, visitor))));
 }
 
@@ -55,7 +56,7 @@ function row(moderation, visitor) {
   /** @type {(decision: "admit" | "refuse", label: string, look: string) => View} */
   const choice = (decision, label, look) => actionButton(moderation.feedback, label, {
     key: `${decision} ${id}`, class: `${decision} ${look} small`, "aria-label": t("actionOn", { action: label, name }),
-  }, () => moderation.decide(decision, [visitor]));
+  }, () => moderation.loop.perform(decideOnVisitors, decision, [visitor]));
   return h("li", { key: `${id} ${held}`, class: "row spread" },
     box("lines", h("strong", {}, name), hint(describeVisitor(visitor))),
     box("row",

@@ -2,12 +2,15 @@
 // The screen on which a host assigns people: a column for each room. The host selects names and then a room, or drags
 // a name there.
 import { t } from "../../../../web/page/i18n.js";
-import { Store } from "../../../../web/page/state/store.js";
 import { h } from "../../../../web/page/ui/elements.js";
 import { box, button, hint } from "../../../../web/page/ui/widgets.js";
+import { select, toggleSelected } from "../../state/groups/selection.js";
+import { openWideDialog } from "../widedialog.js";
 
 /** @import { Child } from "../../../../web/page/ui/elements.js" */
-/** @import { Person } from "../../state/groups/groups.js" */
+/** @import { Person } from "../../state/groups/overview.js" */
+
+/** @typedef {import("../call/handles.js").Groups["loop"]} Loop */
 
 /**
  * @typedef {object} Column
@@ -19,51 +22,47 @@ import { box, button, hint } from "../../../../web/page/ui/widgets.js";
  */
 
 /**
- * @typedef {object} SelectionState
- * @property {string[]} ids of the people whom the host is about to move
+ * @param {Loop} loop
+ * @param {Parameters<typeof openWideDialog>[2]} view
  */
-
-/** @extends {Store<SelectionState>} */
-export class Selection extends Store {
-  constructor() {
-    super({ ids: [] });
-  }
-
-  /** @param {string} id */
-  toggle(id) {
-    const { ids } = this.state;
-    this.set({ ids: ids.includes(id) ? ids.filter((other) => other !== id) : [...ids, id] });
-  }
-
-  /** Returns the selection, and ends it. */
-  take() {
-    const { ids } = this.state;
-    this.set({ ids: [] });
-    return ids;
-  }
+export function openAssignment(loop, view) {
+  loop.update(select, []);
+  openWideDialog(t("groupsAssign"), "assignment", view);
 }
 
 /**
- * @param {Column[]} columns
- * @param {Selection} selection
+ * Returns the selection, and ends it.
+ * @param {Loop} loop
  */
-export const roomColumns = (columns, selection) => [
-  hint(selection.state.ids.length ? t("groupsSelected", { n: selection.state.ids.length }) : t("groupsAssignHint"),
-    { role: "status" }),
-  box("rooms", columns.map((column) => columnView(column, selection))),
-];
+export function takeSelection(loop) {
+  const { selection } = loop.state;
+  loop.update(select, []);
+  return selection;
+}
+
+/**
+ * @param {Loop} loop
+ * @param {Column[]} columns
+ */
+export function roomColumns(loop, columns) {
+  const n = loop.state.selection.length;
+  return [
+    hint(n ? t("groupsSelected", { n }) : t("groupsAssignHint"), { role: "status" }),
+    box("rooms", columns.map((column) => columnView(column, loop))),
+  ];
+}
 
 /**
  * The button keeps its place while nobody is selected, so that the names do not move.
  * @param {Column} column
- * @param {Selection} selection
+ * @param {Loop} loop
  */
-function columnView({ key, name, title, people, receive }, selection) {
-  const idle = selection.state.ids.length === 0;
+function columnView({ key, name, title, people, receive }, loop) {
+  const idle = loop.state.selection.length === 0;
   /** @param {Event} event */
   const drop = (event) => {
     event.preventDefault();
-    if (selection.state.ids.length > 0) receive(selection.take());
+    if (loop.state.selection.length > 0) receive(takeSelection(loop));
   };
   return h("div", {
     key, class: "room", role: "group", "aria-label": name, ondragover: (event) => event.preventDefault(), ondrop: drop,
@@ -74,15 +73,15 @@ function columnView({ key, name, title, people, receive }, selection) {
     "aria-label": t("actionOn", { action: t("groupsMoveHere"), name }),
   }, drop),
   h("ul", { role: "list" },
-    people.map((person) => h("li", { key: `${person.id} ${person.name}` }, chip(person, selection)))));
+    people.map((person) => h("li", { key: `${person.id} ${person.name}` }, chip(person, loop)))));
 }
 
 /**
  * @param {Person} person
- * @param {Selection} selection
+ * @param {Loop} loop
  */
-function chip({ id, name, role, stays, interpreter, party }, selection) {
-  const selected = selection.state.ids.includes(id);
+function chip({ id, name, role, stays, interpreter, party }, loop) {
+  const selected = loop.state.selection.includes(id);
   const remark = [
     interpreter ? t("groupsInterpreter") : party && t("groupsWithInterpreter"),
     (role === "host" || role === "cohost") && t("markHost"), stays && t(`stays_${stays}`),
@@ -91,10 +90,10 @@ function chip({ id, name, role, stays, interpreter, party }, selection) {
   /** @param {DragEvent} event */
   const ondragstart = (event) => {
     event.dataTransfer?.setData("text/plain", name); // Firefox starts no drag without data
-    if (!selected) selection.set({ ids: [id] });
+    if (!selected) loop.update(select, [id]);
   };
   return !id ? h("span", { class: "person" }, content) : h("button", {
     type: "button", class: "person", draggable: "true", "aria-pressed": selected, ondragstart,
-    onclick: () => selection.toggle(id),
+    onclick: () => loop.update(toggleSelected, id),
   }, content);
 }

@@ -3,23 +3,28 @@
 import { memo } from "../../../../web/page/ui/elements.js";
 import { clearNotice, panelToggle, sidePanel } from "../../../../web/page/ui/extension.js";
 import { box, feedbackArea } from "../../../../web/page/ui/widgets.js";
-import { GROUPS_PANEL } from "../../state/groups/groups.js";
+import { GROUPS_PANEL, groupsAreOpen } from "../../state/groups/overview.js";
+import { moderates } from "../../state/role.js";
 import { board } from "./board.js";
-import { plannerForm } from "./planner.js";
+import { strandedMessage } from "./message.js";
+import { plannerView } from "./planner.js";
 
-/** @import { Groups } from "../../state/groups/groups.js" */
+/** @import { Groups } from "../call/handles.js" */
 
 /** @param {Groups} groups */
-export function groupsToggle({ call, moderates, open, state }) {
-  const available = moderates || (open && state.overview.may_choose);
+export function groupsToggle({ call, loop: { state } }) {
+  const available = moderates(state) || (groupsAreOpen(state) && state.overview.may_choose);
   return panelToggle(call, { id: GROUPS_PANEL, symbol: "grid" }, { class: "button", hidden: !available });
 }
 
-/** @param {Groups} groups */
-export function groupsPanel(groups) {
-  const { call, feedback, moderates, state } = groups, { planner } = state;
-  return sidePanel(call, { id: GROUPS_PANEL }, memo("content", [state, planner?.state, feedback.state, moderates], () =>
+/**
+ * @param {Groups} groups
+ * @param {import("../../state/pending.js").Pending} pending
+ */
+export function groupsPanel(groups, pending) {
+  const { call, feedback, loop: { state } } = groups, { overview, planner, drafts } = state;
+  return sidePanel(call, { id: GROUPS_PANEL }, memo("content", [overview, planner, drafts, feedback.state, moderates(state)], () =>
     box("scroll activity",
       feedbackArea(feedback), clearNotice(call.state, "groupsInClear"),
-      groups.open && board(groups), planner && plannerForm(groups, planner))));
+      groupsAreOpen(state) && board(groups, pending), planner && [strandedMessage(groups), plannerView(groups, planner)])));
 }
