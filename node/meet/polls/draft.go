@@ -32,65 +32,110 @@ var (
 
 	errTooMany = webapi.Fail(http.StatusConflict, "too_many_polls", fmt.Sprintf(
 		"a meeting can keep %d polls and votes, and an owner %d; delete some", pollLimit, shardPollLimit))
+	errIncomplete = webapi.Invalid("a poll needs an id, a question, and the kind quick, roll_call or secret")
+	errChanged    = webapi.Fail(http.StatusConflict, "poll_changed", "another host has changed this poll; read it again")
+	errOpened     = webapi.Fail(http.StatusConflict, "poll_opened", "this poll has been opened, and is no longer a draft")
 )
 
-func readDraft(c *webapi.Call) (pollRow, error) {
-	var q struct {
-		ID, Question string
-		Kind         document.VoteKind
-		Choices      []string
-	}
-	if err := c.Decode(&q); err != nil {
-		return pollRow{}, err
-	}
-	kind := slices.Index(kinds, q.Kind)
-	question, err := webapi.CleanText("question", q.Question, questionLimit)
+// wording is what a host writes of a poll. A field that a request leaves out is nil.
+type wording struct {
+	Kind     *document.VoteKind
+	Question *string
+	Choices  *[]string
+}
+
+// differs reports whether a poll has another value in any of the given fields.
+func (w wording) differs(p *meetpb.Poll) bool {
+	return w.Kind != nil && *w.Kind != kinds[p.Kind] ||
+		w.Question != nil && *w.Question != p.Question ||
+		w.Choices != nil && !slices.Equal(*w.Choices, p.Choices)
+}
+
+func wordingOf(p *meetpb.Poll) wording { return wording{&kinds[p.Kind], &p.Question, &p.Choices} }
+
+// applyTo returns a valid draft that has the given fields, and the others of base.
+func (w wording) applyTo(base wording) (*meetpb.Poll, error) {
+	kind := slices.Index(kinds, *cmp.Or(w.Kind, base.Kind, new(document.VoteKind)))
+	choices := *cmp.Or(w.Choices, base.Choices, new([]string))
+	question, err := webapi.CleanText("question", *cmp.Or(w.Question, base.Question, new(string)), questionLimit)
 	switch {
 	case err != nil:
-		return pollRow{}, err
-	case !validID.MatchString(q.ID) || kind < 0 || question == "":
-		return pollRow{}, webapi.Invalid("a poll needs an id, a question, and the kind quick, roll_call or secret")
-	case q.Kind != document.QuickPoll:
-		q.Choices = nil
-	case len(q.Choices) < 2 || len(q.Choices) > choiceLimit:
-		return pollRow{}, webapi.Invalid("a poll has 2 to %d choices", choiceLimit)
+		return nil, err
+	case kind < 0 || question == "":
+		return nil, errIncomplete
+	case kinds[kind] != document.QuickPoll:
+		choices = nil
+	case len(choices) < 2 || len(choices) > choiceLimit:
+		return nil, webapi.Invalid("a poll has 2 to %d choices", choiceLimit)
 	}
-	p := &meetpb.Poll{Meeting: c.Meeting.Id, Kind: meetpb.Poll_Kind(kind), Question: question}
-	for _, text := range q.Choices {
+	p := &meetpb.Poll{Kind: meetpb.Poll_Kind(kind), Question: question}
+	for _, text := range choices {
 		choice, err := webapi.CleanText("choice", text, answerLimit)
 		if err != nil || choice == "" {
-			return pollRow{}, cmp.Or(err, webapi.Invalid("a choice is empty"))
+			return nil, cmp.Or(err, webapi.Invalid("a choice is empty"))
 		}
 		p.Choices = append(p.Choices, choice)
 	}
-	c.Setting = q.ID
-	return pollRow{ID: c.Meeting.Id + "/" + q.ID, Value: p}, nil
+	return p, nil
 }
 
-// create adds a draft, or replaces the one with the same ID.
+// draftRequest is the body of POST /polls.
+type draftRequest struct {
+	ID string
+	wording
+	// Seen makes the request a change to an existing draft. It has the values that the host saw in the changed fields.
+	Seen *wording
+}
+
+// revise returns the draft that replaces old, which is nil if no poll has the request's ID.
+func (q draftRequest) revise(old *meetpb.Poll) (*meetpb.Poll, error) {
+	switch {
+	case old != nil && old.State != meetpb.Poll_DRAFT:
+		return nil, errOpened
+	case q.Seen == nil:
+		return q.applyTo(wording{})
+	case old == nil:
+		return nil, errNoPoll
+	}
+	p, err := q.applyTo(wordingOf(old))
+	if q.Seen.differs(old) && (err != nil || wordingOf(p).differs(old)) { // a retry changes nothing
+		return nil, errChanged
+	}
+	return p, err
+}
+
+// create adds a draft, or changes the one with the same ID.
 func (s *Service) create(c *webapi.Call) (any, error) {
-	row, err := readDraft(c)
-	if err = cmp.Or(err, s.api.Limits.Write(c)); err != nil {
+	var q draftRequest
+	if err := cmp.Or(c.Decode(&q), s.api.Limits.Write(c)); err != nil {
 		return nil, err
 	}
+	if !validID.MatchString(q.ID) {
+		return nil, errIncomplete
+	}
+	c.Setting = q.ID
 	if s.api.Restricted(c.Room) {
 		return nil, webapi.ErrRestricted
 	}
-	id := c.Meeting.Id
-	if isForbidden(row.Value.Kind, s.councils.Of(id).Rules) {
-		return nil, errSecretForbidden
+	if q.Seen != nil && !s.api.CatchUp() { // or else an outdated draft would look like a conflict
+		return nil, webapi.ErrUnavailable
 	}
+	id := c.Meeting.Id
+	key := id + "/" + q.ID
 	return nil, s.change(c.Ctx, id, func(tx *store.Tx) error {
-		old, exists := s.polls.Get(row.ID)
+		old, exists := s.polls.Get(key)
+		p, err := q.revise(old)
 		full := s.polls.Count(meetingLabel(id)) >= pollLimit || s.polls.Count(shardLabel(id)) >= shardPollLimit
 		switch {
-		case exists && old.State != meetpb.Poll_DRAFT:
-			return errRunning
+		case err != nil:
+			return err
+		case isForbidden(p.Kind, s.councils.Of(id).Rules):
+			return errSecretForbidden
 		case !exists && full:
 			return errTooMany
 		}
-		row.Value.CreatedMs = cmp.Or(old.GetCreatedMs(), s.api.Now().UnixMilli())
-		return s.commit(c.Ctx, tx, row)
+		p.Meeting, p.CreatedMs = id, cmp.Or(old.GetCreatedMs(), s.api.Now().UnixMilli())
+		return s.commit(c.Ctx, tx, pollRow{ID: key, Value: p})
 	})
 }
 
@@ -111,7 +156,8 @@ func (s *Service) lookUp(c *webapi.Call) (pollRow, error) {
 	return pollRow{ID: key, Value: p}, nil
 }
 
-// remove deletes a draft or a result. It also discards a vote that cannot be counted.
+// remove deletes a draft or a result. It also discards a vote that cannot be counted. With the parameter "draft",
+// it only deletes a draft.
 func (s *Service) remove(c *webapi.Call) (any, error) {
 	c.Setting = webapi.Truncate(c.R.PathValue("item"), webapi.NameLimit)
 	var removed *meetpb.Poll
@@ -120,6 +166,8 @@ func (s *Service) remove(c *webapi.Call) (any, error) {
 		switch {
 		case !ok, !s.readerOf(c).maySee(p):
 			return nil
+		case p.State != meetpb.Poll_DRAFT && c.R.URL.Query().Has("draft"):
+			return errOpened
 		case p.State == meetpb.Poll_OPEN:
 			return errRunning
 		case p.State != meetpb.Poll_DRAFT && c.Role() != rights.Host:

@@ -20,8 +20,10 @@ func isForbidden(kind meetpb.Poll_Kind, rules *meetpb.Rules) bool {
 	return kind == meetpb.Poll_SECRET && rules.SecretForbidden
 }
 
-// opening is the body of the request that opens a poll. A quick poll only uses Audience.
+// opening is the body of the request that opens a poll. A quick poll only uses Seen and Audience.
 type opening struct {
+	// Seen is the wording on the chair's screen.
+	Seen wording
 	// Members draws the roll from the list of members. Expected has the IDs of those whom the chair has seen with a
 	// ballot, so that a lost connection does not take one away unnoticed.
 	Members       bool
@@ -59,6 +61,8 @@ func (s *Service) open(c *webapi.Call) (any, error) {
 			return errNoPoll
 		case current.State != meetpb.Poll_DRAFT: // another host has just opened it
 			return nil
+		case wordingOf(p).differs(current):
+			return errChanged
 		}
 		last := lastOpened(s.inOrder(p.Meeting)).Value
 		if last != nil && isRunning(last) {
@@ -79,6 +83,9 @@ func (s *Service) prepare(c *webapi.Call, p *meetpb.Poll) (err error) {
 	var q opening
 	if err := c.Decode(&q); err != nil {
 		return err
+	}
+	if q.Seen.differs(p) {
+		return errChanged
 	}
 	p.Group = directory.GroupOf(c.Here)
 	p.Audience, err = parseAudience(q.Audience, p)
