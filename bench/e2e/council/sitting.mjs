@@ -128,9 +128,12 @@ async function budget({ chamber }) {
   await page.click("#record-rest");
   await host.sees("#progress-turnout", /27\D+41/);
   await host.check("progress", "#record-votes", "11");
-  await page.click("#record-votes");
-  await host.sees("#progress-turnout", /38\D+41/);
+  await host.escapeTo("#poll-board");
+  await host.sees("#poll-ticks", "11");
+  await host.press("#poll-board");
   await page.click("#progress-vote-close");
+  await host.check("pending", "#pending", /\(11\).*\(3\)/);
+  await host.press("#confirm-yes"); // it records the ticks first
   await host.check("projected", ".projected .name-lists .against", "(3)");
   assert((await page.locator(".projected .tally strong").allTextContents()).join() === "34,3,1", "wrong counts");
   await host.press("#progress-close");
@@ -179,13 +182,16 @@ async function tie({ chamber }) {
   await page.click("#record-votes");
   await host.sees("#progress-turnout", /41\D+42/);
   await page.click("#progress-vote-close");
+  await host.sees("#pending", nameOf(2));
+  await page.click("#confirm-yes");
   await host.check("tie", ".projected:has(.verdict.adopted):has(.name-lists)", "voix prépondérante");
   await host.press("#progress-close");
 }
 
 async function record({ chamber }) {
-  const user = await chamber.openSettings(chamber.second);
-  const text = (await convertResults(user, chamber.deployment.out, "odt", AS_TEXT)).replaceAll("\u00a0", " ");
+  const { host } = chamber;
+  if (await host.page.isHidden("#polls")) await host.press("#polls-toggle");
+  const text = (await convertResults(host, chamber.deployment.out, "odt", AS_TEXT)).replaceAll("\u00a0", " ");
   for (const wanted of [
     "Relevé des décisions", "Membres en exercice : 45", "Présents (37) : Odile MARCHAND, Chloé MARCHAND",
     `${nameOf(LATE)}, par procuration à ${nameOf(3)}`, "Pour : 34 – Contre : 3 – Abstention : 1", `${nameOf(28)}*`,
@@ -203,7 +209,7 @@ const cases = {
   "she cancels a secret ballot after the warning": mistake,
   "her casting vote decides a tie": tie,
   "she streams the meeting, and is warned of a wrong server and of a closed session": streams,
-  "LibreOffice shows the record of decisions": record,
+  "LibreOffice shows the record of decisions that she saves in the call": record,
 };
 
 export default {

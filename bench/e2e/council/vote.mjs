@@ -54,6 +54,7 @@ export async function vote({ chamber }) {
   await guest.press("#polls form:first-child .cast");
   await guest.check("one-ballot-cast", ".own-receipts");
   assert(await placeOfProxy() === place, "the proxy's form has moved");
+  await guest.sees("#poll-status", "Absent"); // it names the blank ballot, and confirms nothing below it
 
   await deployment.served.crash(leader);
   await cast(firefox.view.page, 1);
@@ -82,7 +83,7 @@ export async function vote({ chamber }) {
   chamber.receipts = receipts;
 }
 
-/** Saves the results from the settings, and returns the file as LibreOffice converts it to a format. */
+/** Saves the results, and returns the file as LibreOffice converts it to a format. */
 export async function convertResults(user, out, extension, format) {
   need("soffice", "libreoffice-writer-nogui");
   const [saved] = await Promise.all([user.page.waitForEvent("download"), user.press(`#polls-${extension}`)]);

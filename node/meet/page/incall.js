@@ -4,17 +4,18 @@ import { Attribute, Topic } from "../../web/page/client/extension.js";
 import { t } from "../../web/page/i18n.js";
 import { notify } from "../../web/page/state/extension.js";
 import { groupsAnnounced, startGroups } from "./state/groups/groups.js";
-import { groupsAreOpen, ownGroup } from "./state/groups/overview.js";
+import { groupsAreOpen } from "./state/groups/overview.js";
 import { setGroupsOpen, startModeration } from "./state/moderation.js";
 import { startNaming } from "./state/naming.js";
 import { pendingOf } from "./state/pending.js";
-import { Polls } from "./state/polls/polls.js";
+import { pollsAnnounced } from "./state/polls/polls.js";
 import { followStream, noticesAnnounced } from "./state/streamnotice.js";
 import { handleOf } from "./ui/call/handles.js";
 import { requestLeave } from "./ui/call/leaving.js";
 import { participantActions } from "./ui/call/moderation.js";
 import { namingActions, resumeRename } from "./ui/call/naming.js";
 import { callParts } from "./ui/call/parts.js";
+import { connectPolls } from "./ui/polls/panel.js";
 
 /**
  * @param {import("./state/context.js").MeetingContext} context
@@ -30,9 +31,8 @@ export function serveCall(context, call, renamed) {
     call.update(notify, t("attendanceNotice"), { important: true });
   }
   const groups = startGroups(context, call), moderation = startModeration(context, call);
-  const place = { get open() { return groupsAreOpen(groups.state); }, get own() { return ownGroup(groups.state); } };
-  const polls = new Polls(client, call, place), stream = followStream({ client, call });
-  const naming = startNaming(context, call, renamed), pending = pendingOf({ call, moderation, groups });
+  const polls = connectPolls(context, call, () => groupsAreOpen(groups.state)), stream = followStream({ client, call });
+  const naming = startNaming(context, call, renamed), pending = pendingOf({ call, moderation, groups, polls: polls.loop });
   groups.subscribe((state, before) => {
     if (groupsAreOpen(state) !== groupsAreOpen(before)) moderation.update(setGroupsOpen, groupsAreOpen(state));
   });
@@ -48,7 +48,7 @@ export function serveCall(context, call, renamed) {
     leave: () => requestLeave(features.moderation, pending, () => call.leave()),
     serverMessage(topic, payload) {
       if (topic === Topic.GROUPS && !payload.reload) groups.update(groupsAnnounced, payload);
-      if (topic === Topic.POLLS) polls.announced();
+      if (topic === Topic.POLLS) polls.loop.update(pollsAnnounced);
       if (topic === Topic.NOTICES) stream.update(noticesAnnounced);
     },
   };

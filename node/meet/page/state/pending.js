@@ -5,6 +5,7 @@ import { pendingInChat } from "../../../web/page/state/extension.js";
 import { groupsAreOpen, ownGroup } from "./groups/overview.js";
 import { pendingInGroups } from "./groups/requests.js";
 import { pendingForHosts } from "./leaving.js";
+import { ownPendingInPolls, pendingAtEnd } from "./polls/polls.js";
 
 /** @typedef {ReturnType<typeof pendingOf>} Pending */
 
@@ -14,18 +15,19 @@ import { pendingForHosts } from "./leaving.js";
  * @param {import("../../../web/page/state/extension.js").CallStore} stores.call
  * @param {{state: Readonly<import("./moderation.js").State>}} stores.moderation
  * @param {{state: Readonly<import("./groups/groups.js").State>}} stores.groups
+ * @param {{state: Readonly<import("./polls/polls.js").PollsState>}} stores.polls
  */
-export function pendingOf({ call, moderation, groups }) {
-  const own = () => pendingInChat(call.state);
+export function pendingOf({ call, moderation, groups, polls }) {
+  const chat = () => pendingInChat(call.state);
   return {
     /** What the user's leaving cuts short. */
-    own,
+    own: () => [...chat(), ...ownPendingInPolls(polls.state)],
     /** What the closing of the groups cuts short. */
-    groups: () => [...pendingInGroups(groups.state), ...ownGroup(groups.state) ? own() : []],
+    groups: () => [...pendingInGroups(groups.state), ...ownGroup(groups.state) ? chat() : []],
     /** What the end of the meeting cuts short, or its last host leaves behind. */
     meeting: () => [
-      ...pendingForHosts(moderation.state),
-      ...groupsAreOpen(groups.state) ? [t("groupsInMainRoom"), ...pendingInGroups(groups.state)] : [], ...own(),
+      ...pendingForHosts(moderation.state), ...pendingAtEnd(polls.state),
+      ...groupsAreOpen(groups.state) ? [t("groupsInMainRoom"), ...pendingInGroups(groups.state)] : [], ...chat(),
     ],
   };
 }

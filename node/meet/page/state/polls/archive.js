@@ -1,47 +1,43 @@
 // @ts-check
-// A meeting's polls outside the call, and their results as files.
-import { language, t } from "../../../../web/page/i18n.js";
-import { csv } from "../csv.js";
-import { titleOf } from "../format.js";
-import { Agenda, setPolls } from "./agenda.js";
-import { rowsOf } from "./results.js";
+// A meeting's polls outside the call.
+import { failure } from "../../../../web/page/i18n.js";
+import { ServiceLoop, draftScope } from "../loop/loop.js";
+import { poll } from "../loop/polling.js";
+import { initialBase } from "../loop/tasks.js";
+import { OVERVIEW, initialAgenda, readLists, setPolls } from "./agenda.js";
+import { settleTicks } from "./recorder.js";
+import { dropOpenedTerms } from "./terms.js";
 
-export class PollArchive {
-  #context;
+/** @import { Agenda, AgendaIO, Overview } from "./agenda.js" */
 
-  /** @param {import("../context.js").MeetingContext} context */
-  constructor(context) {
-    this.#context = context;
-    this.agenda = new Agenda(context.client, () => this.load());
-  }
+/** @typedef {Agenda & {error: string}} Archive with the reason why the last read has failed */
 
-  /** The earliest first. */
-  get closed() { return this.agenda.state.polls.filter(({ state }) => state === "closed").reverse(); }
+/** In ms. No announcement reaches this screen, and the server refuses a change to what is outdated. */
+const READ_INTERVAL = 30_000;
 
-  /** @returns {Promise<void>} */
-  async load() {
-    /** @type {import("./polls.js").Overview} */
-    const { current, others = [] } = await this.#context.client.request("GET", "/polls?all");
-    this.agenda.update(setPolls, current ? [...others, current] : others);
-  }
+/** @param {Archive} state */
+function readOverview(state) {
+  poll(state, OVERVIEW, {
+    interval: READ_INTERVAL,
+    read: (/** @type {AgendaIO} */ { client }) => client.request("GET", "/polls?all"),
+    received(later, /** @type {Overview} */ { current, others = [] }) {
+      setPolls(later, current ? [...others, current] : others);
+      Object.assign(later, { listed: true, error: "" });
+    },
+    failed(later, err) { later.error = failure(err); },
+  });
+}
 
-  /** @param {"odt" | "csv"} extension */
-  async file(extension) {
-    const content = await (extension === "csv" ? this.#spreadsheet() : this.#report());
-    const title = t(extension === "csv" ? "polls" : "recordTitle");
-    return { name: `${titleOf(this.#context.meeting)} - ${title}.${extension}`, content };
-  }
-
-  async #spreadsheet() {
-    await this.load();
-    const rows = [t("pollColumns").split(",")];
-    for (const poll of this.closed) rows.push(...rowsOf(await this.agenda.read(poll)));
-    return new Blob([csv(rows, t("csvSeparator"))], { type: "text/csv" });
-  }
-
-  async #report() {
-    const { client, meeting } = this.#context;
-    const query = new URLSearchParams({ language, zone: Intl.DateTimeFormat().resolvedOptions().timeZone });
-    return (await client.fetch("GET", `/m/api/meetings/${meeting.id}/poll-report?${query}`)).blob();
-  }
+/**
+ * It shares its drafts with the call.
+ * @param {import("../context.js").MeetingContext} context
+ * @param {import("./files.js").FileIO["saveFile"]} saveFile
+ * @returns {ServiceLoop<Archive>}
+ */
+export function startArchive(context, saveFile) {
+  const { client, meeting, signal } = context;
+  return new ServiceLoop(/** @type {Archive} */ ({ ...initialBase(), ...initialAgenda(), error: "" }), {
+    io: { client, meeting, saveFile }, signal, drafts: draftScope(context, "polls"),
+    reconcilers: [readOverview, settleTicks, dropOpenedTerms, readLists],
+  });
 }

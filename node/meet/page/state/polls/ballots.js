@@ -1,12 +1,14 @@
 // @ts-check
 // What this tab has sent in a poll. It survives a reload, so that a retry is the same ballot and a receipt is not lost.
 import { t } from "../../../../web/page/i18n.js";
-import { Store } from "../../../../web/page/state/store.js";
+import { discardDraft, isChanged, valuesOf } from "../../../../web/page/state/drafts.js";
 import { codeOf, isTransient } from "../../client/api.js";
-import { randomText } from "../random.js";
+import { runTask } from "../loop/tasks.js";
 import { receiptOf } from "./receipts.js";
 import { keyOf } from "./results.js";
 
+/** @import { Form } from "../../../../web/page/state/drafts.js" */
+/** @import { Agenda, AgendaIO } from "./agenda.js" */
 /** @import { Ballot, Poll } from "./results.js" */
 
 /**
@@ -19,167 +21,207 @@ import { keyOf } from "./results.js";
  * @property {number} [choice] with the receipt; a stored entry may lack it
  * @property {string} [error] the code of a refusal
  *
- * @typedef {object} State
+ * @typedef {object} BallotParts
  * @property {ReadonlyMap<string, Entry[]>} entries by the poll's key. They also work if the browser blocks storage.
- * @property {Entry[]} sending
+ * @property {ReadonlyMap<Entry, "first" | "retry">} sending the pending entries whose request is running
+ *
+ * @typedef {Agenda & BallotParts} Ballots
+ * @typedef {typeof import("../../../../web/page/browser/storage.js").tabMemory} Memory
  */
 
 /** The refusals that sending the ballot again cannot change. Each has a text of its own. */
-const FINAL = ["already_voted", "poll_closed", "poll_cancelled", "poll_full"];
+const FINAL = ["already_voted", "poll_closed", "poll_cancelled", "poll_full", "not_cast"];
+/** Of the keys in the tab's storage, and of those of the drafts. */
+const STORAGE_PREFIX = "ballots.", DRAFT_PREFIX = "ballot ";
 
 /** @param {Entry} entry */
 const mayRepeat = ({ state, error = "" }) => state === "refused" && !FINAL.includes(error);
 
-/** @param {Poll} poll */
-const storageKey = (poll) => `ballots.${keyOf(poll)}`;
-
 /**
- * @param {State} state
- * @param {Poll} poll
- * @param {Entry[]} entries
+ * @param {Memory} memory
+ * @returns {BallotParts}
  */
-function setEntries(state, poll, entries) {
-  state.entries = new Map(state.entries).set(keyOf(poll), entries);
+export function initialBallots(memory) {
+  const keys = memory.keys().filter((key) => key.startsWith(STORAGE_PREFIX));
+  const entries = new Map(keys.map((key) => [key.slice(STORAGE_PREFIX.length), JSON.parse(memory.get(key) ?? "[]")]));
+  return { entries, sending: new Map() };
 }
 
 /**
+ * @param {Readonly<Ballots>} state
+ * @param {Poll} poll
+ */
+export const entriesOf = ({ entries }, poll) => entries.get(keyOf(poll)) ?? [];
+
+/**
+ * @param {Ballots} state
+ * @param {Poll} poll
+ * @param {Entry} entry replaces the one with its number
+ */
+function putEntry(state, poll, entry) {
+  const others = entriesOf(state, poll).filter(({ number }) => number !== entry.number);
+  const entries = [...others, entry].sort((a, b) => a.number - b.number);
+  state.entries = new Map(state.entries).set(keyOf(poll), entries);
+  runTask(state, (/** @type {{memory: Memory}} */ { memory }) =>
+    memory.set(STORAGE_PREFIX + keyOf(poll), JSON.stringify(entries)));
+}
+
+/**
+ * @param {Readonly<Ballots>} state
+ * @param {Poll} poll
+ * @returns {Ballot[]}
+ */
+function unsent(state, poll) {
+  const sent = entriesOf(state, poll).filter((entry) => !mayRepeat(entry));
+  return (poll.ballots ?? []).filter(({ number }) => !sent.some((entry) => entry.number === number));
+}
+
+/**
+ * Returns the ballots that the user can still cast.
+ * @param {Readonly<Ballots>} state
+ * @param {Poll} poll
+ */
+export const blankBallots = (state, poll) => (poll.state === "open" ? unsent(state, poll).filter((b) => !b.cast) : []);
+
+/**
+ * @param {Readonly<Ballots>} state
+ * @param {Poll} poll
+ * @returns {import("./receipts.js").Receipt[]}
+ */
+export const receiptsOf = (state, poll) =>
+  entriesOf(state, poll).flatMap(({ receipt: code, choice }) => (code && choice !== undefined ? { code, choice } : []));
+
+/** @type {(state: Readonly<Ballots>, poll: Poll) => Entry[]} */
+const pending = (state, poll) => entriesOf(state, poll).filter((entry) => entry.state === "pending");
+
+/** @type {(state: Readonly<Ballots>, poll: Poll) => Entry[]} Returns the pending ballots that wait for a retry. */
+export const stalled = (state, poll) => pending(state, poll).filter((entry) => !state.sending.has(entry));
+
+/** @type {(state: Readonly<Ballots>, poll: Poll) => boolean} Reports whether a ballot's first attempt has failed. */
+export const isUnconfirmed = (state, poll) => pending(state, poll).some((entry) => state.sending.get(entry) !== "first");
+
+/**
+ * Says what has become of the user's ballots. While they hold a blank one, it does not confirm the others: that line
+ * would stand below the blank ballot, and be taken for its confirmation.
+ * @param {Readonly<Ballots>} state
+ * @param {Poll} poll
+ * @returns {string[]}
+ */
+export function describeBallots(state, poll) {
+  if (poll.outcome === "cancelled") return [];
+  const entries = entriesOf(state, poll), blank = blankBallots(state, poll), held = poll.ballots?.length ?? 0;
+  const unconfirmed = entries.filter((entry) => entry.state !== "counted");
+  const elsewhere = unsent(state, poll).filter(({ cast }) => cast);
+  /** @type {(proxyFor: string | undefined, text: string) => string} */
+  const about = (proxyFor, text) =>
+    (needsLegend(state, poll, proxyFor) ? t("actionOn", { action: legendOf(poll, proxyFor), name: text }) : text);
+  return [
+    ...(blank.length ? unconfirmed : entries).map((entry) => about(entry.proxyFor, describeEntry(state, poll, entry))),
+    ...(blank.length ? [] : elsewhere).map((ballot) => about(ballot.proxy_for, t("voteCastElsewhere"))),
+    blank.length > 0 && blank.length < held
+      ? t("voteStillBlank", { names: blank.map((ballot) => legendOf(poll, ballot.proxy_for)).join(", ") }) : "",
+    poll.state === "open" && held === 0 ? t("error_no_ballot") : "",
+    poll.state === "closing" ? t("voteCounting") : "",
+  ].filter(Boolean);
+}
+
+/** @type {(state: Readonly<Ballots>, poll: Poll, proxyFor?: string) => boolean} */
+const needsLegend = (state, poll, proxyFor) => Boolean(proxyFor) || (poll.ballots ?? entriesOf(state, poll)).length > 1;
+
+/**
+ * @param {Poll} poll
+ * @param {string} [name] of the member who has given the ballot as a proxy
+ */
+export const legendOf = ({ kind }, name) =>
+  (name ? t("voteProxyBallot", { name }) : t(kind === "quick" ? "pollOwnAnswer" : "voteOwnBallot"));
+
+/**
+ * @param {Readonly<Ballots>} state
  * @param {Poll} poll
  * @param {Entry} entry
  */
-async function evidenceOf({ kind }, { content }) {
-  return kind === "secret" && content ? { receipt: await receiptOf(content.nonce), choice: content.choice } : {};
+function describeEntry(state, poll, entry) {
+  const labelled = needsLegend(state, poll, entry.proxyFor);
+  return t({
+    pending: state.sending.has(entry) ? "voteSending" : "voteUnconfirmed",
+    counted: poll.kind === "quick" ? "pollAnswered" : labelled ? "voteBallotCounted" : "voteCounted",
+    refused: mayRepeat(entry) ? "voteRefused" : `error_${entry.error}`,
+  }[entry.state]);
 }
 
-/** @extends {Store<State>} */
-export class Ballots extends Store {
-  #post;
-  #memory;
+/**
+ * Its field "choice" is what the user has selected, until the ballot has arrived.
+ * @param {Poll} poll
+ * @param {Pick<Ballot, "number">} ballot
+ * @returns {Form}
+ */
+export const ballotForm = (poll, { number }) => ({ key: `${DRAFT_PREFIX}${keyOf(poll)} ${number}`, stored: {} });
 
-  /**
-   * @param {(route: string, body: object) => Promise<unknown>} post
-   * @param {{get: (key: string) => string | null, set: (key: string, value: string) => void}} memory
-   */
-  constructor(post, memory) {
-    super({ entries: new Map(), sending: [] });
-    this.#post = post;
-    this.#memory = memory;
+/**
+ * Sends the selected choice. A ballot that is pending keeps its own, because the server may have it already.
+ * @param {Ballots} state
+ * @param {Poll} poll
+ * @param {Ballot} ballot
+ * @param {string} nonce random
+ */
+export function castBallot(state, poll, ballot, nonce) {
+  const { number, proxy_for: proxyFor } = ballot, { choice } = valuesOf(state, ballotForm(poll, ballot));
+  if (choice === undefined || !unsent(state, poll).some((other) => other.number === number)) return;
+  /** @type {Entry} */
+  const entry = { number, proxyFor, state: "pending", content: { choice: Number(choice), nonce } };
+  putEntry(state, poll, entry);
+  send(state, poll, entry, "first");
+}
+
+/**
+ * Sends the pending ballots again. The server also answers for a vote that has closed since.
+ * @param {Ballots} state
+ * @param {Poll} poll
+ */
+export function retryBallots(state, poll) {
+  for (const entry of stalled(state, poll)) send(state, poll, entry, "retry");
+}
+
+/**
+ * @param {Ballots} state
+ * @param {Poll} poll
+ * @param {Entry} entry
+ * @param {"first" | "retry"} attempt
+ */
+function send(state, poll, entry, attempt) {
+  const { number, proxyFor, content } = entry;
+  /** @param {AgendaIO} io */
+  async function post({ client }) {
+    await client.post(`/polls/${poll.id}/ballot`, { number, ...content });
+    return poll.kind === "secret" && content ? { receipt: await receiptOf(content.nonce), choice: content.choice } : {};
   }
-
-  /**
-   * It includes those from before a reload once cast or settle has been called.
-   * @param {Poll} poll
-   */
-  of(poll) { return this.state.entries.get(keyOf(poll)) ?? []; }
-
-  /**
-   * Returns the ballots that the user can still cast.
-   * @param {Poll} poll
-   */
-  blank(poll) { return poll.state === "open" ? this.#unsent(poll).filter(({ cast }) => !cast) : []; }
-
-  /**
-   * @param {Poll} poll
-   * @returns {Ballot[]}
-   */
-  #unsent(poll) {
-    const sent = this.of(poll).filter((entry) => !mayRepeat(entry));
-    return (poll.ballots ?? []).filter(({ number }) => !sent.some((entry) => entry.number === number));
+  /** @type {(later: Ballots, outcome: Entry) => void} */
+  function ended(later, outcome) {
+    later.sending = new Map([...later.sending].filter(([other]) => other !== entry));
+    if (outcome !== entry) putEntry(later, poll, outcome);
+    if (outcome !== entry && !mayRepeat(outcome)) discardDraft(later, ballotForm(poll, entry));
   }
+  state.sending = new Map(state.sending).set(entry, attempt);
+  runTask(state, post,
+    (later, evidence) => ended(later, { number, proxyFor, state: "counted", ...evidence }),
+    (later, err) => ended(later, isTransient(err) ? entry : { number, proxyFor, state: "refused", error: codeOf(err) }));
+}
 
-  /**
-   * @param {Poll} poll
-   * @returns {import("./receipts.js").Receipt[]}
-   */
-  receipts(poll) {
-    return this.of(poll).flatMap(({ receipt: code, choice }) => (code && choice !== undefined ? { code, choice } : []));
-  }
-
-  /**
-   * Returns the pending ballots that wait for a retry.
-   * @param {Poll} poll
-   */
-  stalled(poll) { return this.of(poll).filter((e) => e.state === "pending" && !this.state.sending.includes(e)); }
-
-  /**
-   * Says what has become of the user's ballots.
-   * @param {Poll} poll
-   * @returns {string[]}
-   */
-  describe(poll) {
-    if (poll.outcome === "cancelled") return [];
-    return [
-      ...this.of(poll).map((entry) => this.#describeEntry(entry, poll)),
-      ...this.#unsent(poll).filter(({ cast }) => cast).map(() => t("voteCastElsewhere")),
-      poll.state === "open" && !poll.ballots?.length ? t("error_no_ballot") : "",
-      poll.state === "closing" ? t("voteCounting") : "",
-    ].filter(Boolean);
-  }
-
-  /**
-   * @param {Entry} entry
-   * @param {Poll} poll
-   */
-  #describeEntry(entry, { kind }) {
-    const { state, error = "", proxyFor: name } = entry;
-    const text = t({
-      pending: this.state.sending.includes(entry) ? "voteSending" : "voteUnconfirmed",
-      counted: kind === "quick" ? "pollAnswered" : "voteCounted",
-      refused: mayRepeat(entry) ? "voteRefused" : `error_${error}`,
-    }[state]);
-    return name ? t("actionOn", { action: t("voteProxyBallot", { name }), name: text }) : text;
-  }
-
-  /**
-   * Sends a ballot. One that is pending keeps its choice, because the server may have it already.
-   * @param {Poll} poll
-   * @param {Pick<Ballot, "number" | "proxy_for">} ballot
-   * @param {number} choice
-   */
-  cast(poll, { number, proxy_for: proxyFor }, choice) {
-    const entries = this.#recall(poll).filter((entry) => entry.number !== number || !mayRepeat(entry));
-    if (!entries.some((entry) => entry.number === number)) {
-      this.#save(poll, [...entries, { number, proxyFor, state: "pending", content: { choice, nonce: randomText() } }]);
+/**
+ * Drops the selected choices that can no longer be cast. The user learns of those that the closing has overtaken.
+ * @param {Ballots} state with a new current poll
+ * @param {Poll | null} before the previous one
+ */
+export function settleChoices(state, before) {
+  const { current } = state, open = current?.state === "open" ? current : undefined;
+  if (before && (!open || keyOf(open) !== keyOf(before))) {
+    for (const { number, proxy_for: proxyFor } of blankBallots(state, before)) {
+      const chosen = isChanged(state, ballotForm(before, { number }));
+      if (chosen) putEntry(state, before, { number, proxyFor, state: "refused", error: "not_cast" });
     }
-    return this.settle(poll);
   }
-
-  /**
-   * Sends the pending ballots again. The server also answers for a vote that has closed since.
-   * @param {Poll} poll
-   */
-  async settle(poll) {
-    this.#recall(poll);
-    await Promise.all(this.stalled(poll).map((entry) => this.#send(poll, entry)));
-  }
-
-  /**
-   * @param {Poll} poll
-   * @param {Entry} entry
-   */
-  async #send(poll, entry) {
-    const { number, proxyFor, content } = entry;
-    this.set({ sending: [...this.state.sending, entry] });
-    /** @type {Entry} */
-    const outcome = await this.#post(`/polls/${poll.id}/ballot`, { number, ...content }).then(
-      async () => ({ number, proxyFor, state: "counted", ...await evidenceOf(poll, entry) }),
-      (err) => (isTransient(err) ? entry : { number, proxyFor, state: "refused", error: codeOf(err) }));
-    this.set({ sending: this.state.sending.filter((other) => other !== entry) });
-    this.#save(poll, this.of(poll).map((other) => (other === entry ? outcome : other)));
-  }
-
-  /** @param {Poll} poll */
-  #recall(poll) {
-    const known = this.state.entries.has(keyOf(poll));
-    if (!known) this.update(setEntries, poll, JSON.parse(this.#memory.get(storageKey(poll)) ?? "[]"));
-    return this.of(poll);
-  }
-
-  /**
-   * @param {Poll} poll
-   * @param {Entry[]} entries
-   */
-  #save(poll, entries) {
-    this.update(setEntries, poll, entries);
-    this.#memory.set(storageKey(poll), JSON.stringify(entries));
+  const kept = open?.ballots?.filter(({ cast }) => !cast).map((ballot) => ballotForm(open, ballot).key) ?? [];
+  for (const key of Object.keys(state.drafts)) {
+    if (key.startsWith(DRAFT_PREFIX) && !kept.includes(key)) discardDraft(state, { key });
   }
 }

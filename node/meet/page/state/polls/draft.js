@@ -1,29 +1,80 @@
 // @ts-check
 // A poll or a vote while a host writes it.
-import { Store } from "../../../../web/page/state/store.js";
-import { randomText } from "../random.js";
+import { valuesOf } from "../../../../web/page/state/drafts.js";
+import { codeOf } from "../../client/api.js";
+import { saveDraft } from "../loop/tasks.js";
+import { latestOf, refresh, refused } from "./agenda.js";
 
+/** @import { Fields, Form } from "../../../../web/page/state/drafts.js" */
+/** @import { Agenda, AgendaIO } from "./agenda.js" */
 /** @import { Poll } from "./results.js" */
 
 /** As on the server: two lengths in characters, and a number of choices. */
 export const QUESTION_LIMIT = 300;
 const ANSWER_LIMIT = 100, CHOICE_LIMIT = 9;
 
-/** @typedef {Pick<Poll, "id" | "kind" | "question"> & {choices: string}} State with one choice on each line */
+/** Of the drafts' keys, before the poll's ID. */
+const PREFIX = "poll ";
 
-/** @extends {Store<State>} */
-export class Draft extends Store {
-  /** @param {Partial<Poll>} [poll] to change */
-  constructor({ id = randomText(), kind = "quick", question = "", choices = [] } = {}) {
-    super({ id, kind, question, choices: choices.join("\n") });
-  }
+/** @type {Form} Its choices have one line each. */
+const NEW_POLL = { key: "new poll", stored: { kind: "quick", question: "", choices: "" } };
 
-  /** The body of the request that saves it, or undefined if the choices of a quick poll are invalid. */
-  get request() {
-    const { kind, choices } = this.state;
-    if (kind !== "quick") return { ...this.state, choices: [] };
-    const lines = choices.split("\n").map((line) => line.trim()).filter(Boolean);
-    const fit = lines.length >= 2 && lines.length <= CHOICE_LIMIT && lines.every((l) => [...l].length <= ANSWER_LIMIT);
-    return fit ? { ...this.state, choices: lines } : undefined;
+/**
+ * @param {Readonly<Agenda>} state
+ * @param {Poll} [poll] a prepared one, or none for a new one
+ * @returns {Form}
+ */
+export function editorForm(state, poll) {
+  if (!poll) return NEW_POLL;
+  const { id, kind, question, choices = [] } = latestOf(state, poll);
+  return { key: PREFIX + id, stored: { kind, question, choices: choices.join("\n") } };
+}
+
+/**
+ * Returns the changes that can no longer be saved, because another host has opened or deleted their poll.
+ * @param {Readonly<Agenda>} state
+ * @returns {Form[]}
+ */
+export const strandedEdits = ({ drafts, polls, listed }) => Object.keys(listed ? drafts : {})
+  .filter((key) => key.startsWith(PREFIX) && !polls.some(({ id, opened }) => !opened && key === PREFIX + id))
+  .map((key) => ({ key, stored: drafts[key].seen }));
+
+/** @param {string} text */
+const linesOf = (text) => text.split("\n").map((line) => line.trim()).filter(Boolean);
+
+/** @param {Fields} values of the form */
+export function hasValidChoices({ kind, choices }) {
+  const lines = linesOf(choices);
+  return kind !== "quick"
+    || (lines.length >= 2 && lines.length <= CHOICE_LIMIT && lines.every((line) => [...line].length <= ANSWER_LIMIT));
+}
+
+/** @param {Fields} fields */
+const encode = (fields) => ("choices" in fields ? { ...fields, choices: linesOf(fields.choices) } : fields);
+
+/**
+ * @param {Agenda} state
+ * @param {string} id random, and the same in a retry
+ */
+export function createPoll(state, id) {
+  const body = { id, ...encode(valuesOf(state, NEW_POLL)) };
+  saveDraft(state, () => NEW_POLL, (/** @type {AgendaIO} */ { client }) => client.post("/polls", body), refresh);
+}
+
+/**
+ * @param {Agenda} state
+ * @param {Poll} poll a prepared one
+ */
+export function changePoll(state, poll) {
+  const whole = encode(valuesOf(state, editorForm(state, poll)));
+  /** @type {(io: AgendaIO, changes: Fields, seen: Fields) => Promise<unknown>} */
+  function send({ client }, changes, seen) {
+    const post = (/** @type {Fields} */ fields) => client.post("/polls", { id: poll.id, ...fields, seen: encode(seen) });
+    // A node of v1.4.0 only takes a whole poll.
+    return post(encode(changes)).catch((err) => (codeOf(err) === "invalid" ? post(whole) : Promise.reject(err)));
   }
+  saveDraft(state, (current) => editorForm(current, poll), send, (later) => {
+    later.polls = later.polls.map((other) => (other.id === poll.id ? { ...other, ...whole } : other));
+    refresh(later);
+  }, refused);
 }

@@ -99,6 +99,12 @@ const orErased = (name) => name || t("voteErased");
 export const partiesOf = ({ name, proxy_for: giver, proxy_erased: erased }) =>
   (giver || erased ? { name: orErased(giver), holder: orErased(name) } : { name: orErased(name), holder: "" });
 
+/** @param {Voter} voter */
+export function labelOf(voter) {
+  const { name, holder } = partiesOf(voter);
+  return holder ? t("voteByProxy", { name, holder }) : name;
+}
+
 /**
  * Returns the members of a closed vote by what they did. It has only the groups with entries.
  * @param {Poll} poll with its lists

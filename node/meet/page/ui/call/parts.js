@@ -21,7 +21,7 @@ import { waitingCard } from "./waitingroom.js";
  * @param {import("./handles.js").Moderation} features.moderation with the feedback of the participant list
  * @param {import("./handles.js").Moderation} features.controls with that of the host controls
  * @param {import("./handles.js").Groups} features.groups
- * @param {import("../../state/polls/polls.js").Polls} features.polls
+ * @param {import("../polls/context.js").Polls} features.polls
  * @param {import("../../state/pending.js").Pending} features.pending
  * @returns {import("../../../../web/page/ui/extension.js").CallParts}
  */

@@ -1,17 +1,24 @@
 // @ts-check
 // The poll that was opened last: the user's ballots while it is open, and then its result.
 import { t } from "../../../../web/page/i18n.js";
-import { h, memo } from "../../../../web/page/ui/elements.js";
+import { bindForm } from "../../../../web/page/ui/drafts.js";
+import { h } from "../../../../web/page/ui/elements.js";
 import { actionButton, actionForm, box, button, heading, hint, icon } from "../../../../web/page/ui/widgets.js";
+import {
+  ballotForm, blankBallots, castBallot, describeBallots, entriesOf, legendOf, retryBallots, stalled,
+} from "../../state/polls/ballots.js";
+import { ticked } from "../../state/polls/recorder.js";
 import { CHOICE_LOOKS, choicesOf, keyOf, partiesOf, turnoutOf } from "../../state/polls/results.js";
+import { randomText } from "../../state/random.js";
+import { moderates } from "../../state/role.js";
 import { endButtons } from "./ending.js";
 import { followVote } from "./progress.js";
 import { projectButton } from "./projection.js";
-import { gauge, ownReceipts, resultView, tally } from "./results.js";
+import { gauge, lostTicks, ownReceipts, resultView, tally } from "./results.js";
 
 /** @import { Child } from "../../../../web/page/ui/elements.js" */
-/** @import { Polls } from "../../state/polls/polls.js" */
 /** @import { Ballot, Poll } from "../../state/polls/results.js" */
+/** @import { Polls } from "./context.js" */
 
 const TITLE_ID = "poll-title";
 /** The panel names those who have yet to vote once they are this few. The board always does. */
@@ -28,23 +35,25 @@ const scrollToTop = (element) => element.closest(".scroll")?.scrollTo({ top: 0 }
  * @param {Poll} poll
  */
 export function currentPoll(polls, poll) {
-  const { ballots, agenda } = polls, { feedback } = agenda, closed = poll.state === "closed";
-  const { audience = "everyone" } = poll;
+  const { loop, feedback } = polls, { state } = loop, closed = poll.state === "closed";
+  const { audience = "everyone" } = poll, n = ticked(state, poll).length;
   return h("div", { key: keyOf(poll), class: "current stack tight", connect: scrollToTop },
     heading("h3", poll.question, { id: TITLE_ID }),
     hint(closed ? t(`poll_${poll.kind}`) : `${t(`poll_${poll.kind}`)}. ${t(`poll_${poll.kind}_hint`)}`),
     audience !== "everyone" && hint(t(`recordAudience_${audience}`), { id: "poll-audience" }),
     poll.state === "open" && ownBallots(polls, poll),
-    closed && h("div", { key: "result", connect: scrollToTop }, resultView(agenda, poll)),
+    lostTicks(loop, poll, !closed),
+    closed && h("div", { key: "result", connect: scrollToTop }, resultView(loop, poll)),
     h("div", { id: "poll-status", class: "stack tight", role: "status" },
-      ballots.describe(poll).map((line) => h("p", {}, line))),
-    ballots.stalled(poll).length > 0
-      && actionButton(feedback, t("voteRetry"), { id: "poll-retry", class: "primary" }, () => polls.retry(poll)),
-    ownReceipts(polls, poll),
+      describeBallots(state, poll).map((line) => h("p", {}, line))),
+    stalled(state, poll).length > 0 && actionButton(feedback, t("voteRetry"), { id: "poll-retry", class: "primary" },
+      () => loop.perform(retryBallots, poll)),
+    ownReceipts(state, poll),
     !closed && [poll.counts && tally(poll), progress(poll)],
-    polls.moderates && (closed ? box("row", projectButton(agenda, poll)) : [
+    moderates(state) && (closed ? box("row", projectButton(loop, poll)) : [
+      n > 0 && hint(t("voteTicksUnsaved", { n }), { id: "poll-ticks", class: "hint unsaved" }),
       poll.roll && button(t("voteBoard"), { id: "poll-board", icon: "people" }, () => followVote(polls, poll)),
-      endButtons(agenda, poll, feedback, "poll"),
+      endButtons(loop, poll, feedback, "poll"),
     ]));
 }
 
@@ -53,11 +62,9 @@ export function currentPoll(polls, poll) {
  * @param {Poll} poll
  */
 function ownBallots(polls, poll) {
-  const { ballots = [] } = poll, blank = polls.ballots.blank(poll);
-  return h("div", { class: "stack", "data-focus-fallback": TITLE_ID }, ballots.map((ballot) => (blank.includes(ballot)
-    // Without its key, a proxy's form would inherit the choice of another.
-    ? memo(`form ${ballot.number}`, [], () => ballotForm(polls, poll, ballot))
-    : ballots.length > 1 && castBallot(polls, poll, ballot))));
+  const { ballots = [] } = poll, blank = blankBallots(polls.loop.state, poll);
+  return h("div", { class: "stack", "data-focus-fallback": TITLE_ID }, ballots.map((ballot) =>
+    (blank.includes(ballot) ? blankBallot(polls, poll, ballot) : ballots.length > 1 && sentBallot(polls, poll, ballot))));
 }
 
 /** @param {Poll} poll */
@@ -72,13 +79,6 @@ function progress(poll) {
 
 /**
  * @param {Poll} poll
- * @param {Ballot} ballot
- */
-const legendOf = ({ kind }, { proxy_for: name }) =>
-  (name ? t("voteProxyBallot", { name }) : t(kind === "quick" ? "pollOwnAnswer" : "voteOwnBallot"));
-
-/**
- * @param {Poll} poll
  * @param {(value: number) => Child} input
  */
 const options = (poll, input) => box(poll.kind === "quick" ? "choices" : "choices stances",
@@ -87,16 +87,18 @@ const options = (poll, input) => box(poll.kind === "quick" ? "choices" : "choice
       input(value), h("bdi", {}, label))));
 
 /**
- * The form keeps the choice until it is cast.
  * @param {Polls} polls
  * @param {Poll} poll
  * @param {Ballot} ballot
  */
-const ballotForm = (polls, poll, ballot) => actionForm(polls.agenda.feedback, `ballot ${keyOf(poll)} ${ballot.number}`,
-  (fields) => polls.cast(poll, ballot, Number(fields.choice)),
-  h("fieldset", {}, h("legend", {}, legendOf(poll, ballot)),
-    options(poll, (value) => h("input", { type: "radio", name: "choice", value, required: true }))),
-  button(t(poll.kind === "quick" ? "pollAnswer" : "voteCast"), { class: "cast primary" }));
+function blankBallot({ loop, feedback }, poll, ballot) {
+  const form = ballotForm(poll, ballot), { radio } = bindForm(loop, form);
+  const { props, children } = actionForm(feedback, form.key, () => loop.perform(castBallot, poll, ballot, randomText()),
+    h("fieldset", {}, h("legend", {}, legendOf(poll, ballot.proxy_for)),
+      options(poll, (value) => h("input", { type: "radio", required: true, ...radio("choice", String(value)) }))),
+    button(t(poll.kind === "quick" ? "pollAnswer" : "voteCast"), { class: "cast primary" }));
+  return h("form", { ...props, key: form.key }, children);
+}
 
 /**
  * A ballot that is cast keeps the size of its form, so that a proxy's form does not slide under the finger that has
@@ -105,11 +107,12 @@ const ballotForm = (polls, poll, ballot) => actionForm(polls.agenda.feedback, `b
  * @param {Poll} poll
  * @param {Ballot} ballot
  */
-function castBallot({ ballots }, poll, ballot) {
-  const state = ballots.of(poll).find(({ number }) => number === ballot.number)?.state;
+function sentBallot({ loop }, poll, ballot) {
+  const state = entriesOf(loop.state, poll).find(({ number }) => number === ballot.number)?.state;
   const done = ballot.cast || state === "counted", symbol = done ? "done" : state === "refused" ? "warning" : "clock";
+  const legend = legendOf(poll, ballot.proxy_for);
   return h("div", { key: `cast ${ballot.number}`, class: "cast-ballot", "aria-hidden": true },
-    box("stack", h("fieldset", {}, h("legend", {}, legendOf(poll, ballot)), options(poll, () => h("i", {}))),
+    box("stack", h("fieldset", {}, h("legend", {}, legend), options(poll, () => h("i", {}))),
       h("span", { class: "button" }, t("voteCast"))),
-    h("p", {}, icon(symbol), legendOf(poll, ballot)));
+    h("p", {}, icon(symbol), done ? t("actionOn", { action: legend, name: t("voteBallotCounted") }) : legend));
 }

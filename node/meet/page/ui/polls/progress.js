@@ -2,85 +2,108 @@
 // The chair's board while a vote is open: who has yet to vote, and the votes of those in the room.
 import { t } from "../../../../web/page/i18n.js";
 import { Feedback } from "../../../../web/page/state/feedback.js";
+import { unsavedChanges } from "../../../../web/page/ui/drafts.js";
 import { h } from "../../../../web/page/ui/elements.js";
 import { focus } from "../../../../web/page/ui/render.js";
-import { actionButton, box, button, feedbackArea, hint, icon } from "../../../../web/page/ui/widgets.js";
+import { actionButton, box, button, feedbackArea, icon } from "../../../../web/page/ui/widgets.js";
 import { describeQuorum } from "../../state/council/describe.js";
-import { Recorder, isRecordable } from "../../state/polls/recorder.js";
-import { CHOICE_LOOKS, choicesOf, keyOf, partiesOf, turnoutOf } from "../../state/polls/results.js";
-import { openWideDialog } from "../widedialog.js";
+import { latestOf } from "../../state/polls/agenda.js";
+import { setBoardOpen } from "../../state/polls/polls.js";
+import {
+  recordTicks, recordable, tickOf, tickRest, ticked, ticksForm, toggleTick, votesInRoom,
+} from "../../state/polls/recorder.js";
+import { CHOICE_LOOKS, choicesOf, labelOf, partiesOf, turnoutOf } from "../../state/polls/results.js";
+import { randomText } from "../../state/random.js";
+import { fitText, openWideDialog } from "../widedialog.js";
 import { endButtons } from "./ending.js";
 import { projectedResult } from "./projection.js";
-import { gauge } from "./results.js";
+import { gauge, lostTicks } from "./results.js";
 
-/** @import { Agenda } from "../../state/polls/agenda.js" */
 /** @import { Poll, Voter } from "../../state/polls/results.js" */
+/** @import { AgendaLoop, Polls } from "./context.js" */
 
 /**
  * The board turns into the result when the vote closes.
- * @param {import("../../state/polls/polls.js").Polls} polls
+ * @param {Polls} polls
  * @param {Poll} opened
  */
-export function followVote(polls, opened) {
-  const { agenda } = polls, recorder = new Recorder(), feedback = new Feedback();
+export function followVote({ loop }, opened) {
+  const feedback = new Feedback(), nonce = randomText(); // it makes a repeated request the same ballots
   const { signal } = openWideDialog(opened.question, "progress", () => {
-    const vote = [polls.state.current, ...agenda.state.polls].find((p) => p && keyOf(p) === keyOf(opened)) ?? opened;
-    if (vote.state === "closed") return { body: projectedResult(agenda, vote) };
-    const { roll = [], attendance, rules } = vote, inRoom = roll.filter((voter) => isRecordable(vote, voter));
+    const vote = latestOf(loop.state, opened), closed = vote.state === "closed";
+    // A response can show the ticks as ballots before their own request has ended.
+    const lost = lostTicks(loop, vote, !closed && feedback.isRunning("record-votes"));
+    if (closed) return { body: [lost, projectedResult(loop, vote)] };
     return {
-      body: [
-        feedbackArea(feedback),
-        box("row spread",
-          h("strong", { id: "progress-turnout" }, turnoutOf(vote)),
-          attendance && rules && hint(describeQuorum(attendance, rules))),
-        gauge(vote.turnout / (vote.electorate ?? 1)),
-        inRoom.length > 0 && recorderForm(agenda, vote, inRoom, recorder, feedback),
-        h("ul", { class: "seats", role: "list" }, roll.filter((voter) => !inRoom.includes(voter)).map(tile)),
+      body: [lost, feedbackArea(feedback), board(loop, vote)],
+      footer: [
+        recordable(vote).length > 0 && recorderButtons(loop, vote, feedback, nonce),
+        h("div", { key: "end", class: "row end" }, endButtons(loop, vote, feedback, "progress-vote").reverse()),
       ],
-      footer: box("row end", endButtons(agenda, vote, feedback, "progress-vote").reverse()),
     };
+  }, "hall");
+  loop.update(setBoardOpen, true);
+  signal.addEventListener("abort", () => {
+    loop.update(setBoardOpen, false);
+    focus("poll-board", "poll-title"); // the button goes with the vote
   });
-  signal.addEventListener("abort", () => focus("poll-board", "poll-title")); // the button goes with the vote
+}
+
+/**
+ * Every member keeps their place and its size, so that nothing moves under the chair's finger as ballots arrive.
+ * @param {AgendaLoop} loop
+ * @param {Poll} vote
+ */
+function board(loop, vote) {
+  const { roll = [], attendance, rules } = vote, open = recordable(vote);
+  const inRoom = roll.filter((voter) => votesInRoom(vote, voter)), others = roll.filter((v) => !votesInRoom(vote, v));
+  return h("div", { key: "board", class: "board", connect: fitText },
+    box("turnout",
+      h("strong", { id: "progress-turnout" }, turnoutOf(vote)),
+      attendance && rules && h("p", {}, describeQuorum(attendance, rules))),
+    gauge(vote.turnout / (vote.electorate ?? 1)),
+    inRoom.length > 0 && h("section", { class: "in-room", "aria-labelledby": "in-room-title" },
+      h("h3", { id: "in-room-title" }, t("list_in_room")),
+      h("ul", { class: "seats", role: "list" },
+        inRoom.map((voter) => (open.includes(voter) ? tickTile(loop, vote, voter) : tile(voter))))),
+    others.length > 0 && h("ul", { class: "seats", role: "list" }, others.map(tile)));
 }
 
 /** @param {Voter} voter */
 function tile(voter) {
   const { name, holder } = partiesOf(voter), { voted, recorded } = voter;
   const status = t(!voted ? "voteNotYet" : recorded ? "voteRecorded" : "voteDidVote");
-  return h("li", { key: voter.number, class: ["seat", voted ? "voted" : "doubtful"] },
-    icon(voted ? "done" : "clock"), h("bdi", {}, name), " ",
-    h("small", {}, holder ? `${status} · ${t("memberProxyTo", { name: holder })}` : status));
+  const text = holder ? `${status} · ${t("memberProxyTo", { name: holder })}` : status;
+  return h("li", { key: voter.number, class: ["seat", voted ? "voted" : "doubtful"], title: `${name} – ${text}` },
+    icon(voted ? "done" : "clock"), h("bdi", {}, name), " ", h("small", {}, text));
 }
 
 /**
- * @param {Agenda} agenda
+ * @param {AgendaLoop} loop
  * @param {Poll} vote
- * @param {Voter[]} inRoom
- * @param {Recorder} recorder
- * @param {Feedback} feedback
+ * @param {Voter} voter
  */
-function recorderForm(agenda, vote, inRoom, recorder, feedback) {
-  const n = recorder.request(vote).ballots.length;
-  async function record() {
-    if (n === 0) return feedback.error(t("voteRecordNone"));
-    const { already_voted: already } = await agenda.record(vote, recorder.request(vote));
-    const names = inRoom.filter(({ number }) => already.includes(number)).map((voter) => partiesOf(voter).name);
-    if (names.length > 0) feedback.error(t("voteRecordedAlready", { names: names.join(", ") }));
-  }
-  return h("section", { class: "in-room stack tight", "aria-labelledby": "in-room-title" },
-    box("row spread",
-      h("h3", { id: "in-room-title" }, t("list_in_room")),
-      box("row",
-        button(t("voteRestFor"), { id: "record-rest", class: "small" }, () => recorder.fill(vote, 0)),
-        actionButton(feedback, t("voteRecord", { n }), { id: "record-votes", class: `small ${n ? "primary" : ""}` },
-          record))),
-    h("ul", { class: "seats", role: "list" }, inRoom.map((voter) => {
-      const { name, holder } = partiesOf(voter), label = holder ? t("voteByProxy", { name, holder }) : name;
-      return h("li", { key: voter.number, id: `record-${voter.number}`, class: "seat recordable" },
-        h("bdi", { title: label }, label),
-        h("div", { role: "group", "aria-label": label }, choicesOf(vote).map((choice, i) => h("button", {
-          type: "button", class: CHOICE_LOOKS[i], "aria-pressed": recorder.state.choices.get(voter.number) === i,
-          onclick: () => recorder.toggle(voter, i),
-        }, choice))));
-    })));
+function tickTile(loop, vote, voter) {
+  const label = labelOf(voter), tick = tickOf(loop.state, vote, voter);
+  return h("li", { id: `record-${voter.number}`, class: "seat recordable" },
+    h("bdi", { title: label }, label),
+    h("div", { role: "group", "aria-label": label }, choicesOf(vote).map((choice, i) => h("button", {
+      type: "button", class: CHOICE_LOOKS[i], "aria-pressed": tick === i,
+      onclick: () => loop.update(toggleTick, vote, voter, i),
+    }, choice))));
+}
+
+/**
+ * @param {AgendaLoop} loop
+ * @param {Poll} vote
+ * @param {Feedback} feedback
+ * @param {string} nonce
+ */
+function recorderButtons(loop, vote, feedback, nonce) {
+  const n = ticked(loop.state, vote).length;
+  const record = () => (n > 0 ? loop.perform(recordTicks, vote, nonce) : feedback.error(t("voteRecordNone")));
+  return h("div", { key: "recorder", class: "row", "data-focus-fallback": "record-votes progress-vote-close" },
+    button(t("voteRestFor"), { id: "record-rest" }, () => loop.update(tickRest, vote, 0)),
+    actionButton(feedback, t("voteRecord", { n }), { id: "record-votes", class: n ? "primary" : "" }, record),
+    n > 0 && unsavedChanges(loop, ticksForm(vote)));
 }

@@ -3,21 +3,22 @@
 import { t } from "../../../../web/page/i18n.js";
 import { h } from "../../../../web/page/ui/elements.js";
 import { box, button, hint } from "../../../../web/page/ui/widgets.js";
+import { listsOf, wantLists } from "../../state/polls/agenda.js";
 import { explain } from "../../state/polls/results.js";
-import { openWideDialog } from "../widedialog.js";
+import { fitText, openWideDialog } from "../widedialog.js";
 import { hasLists, nameLists, tally, verdict } from "./results.js";
 
-/** @import { Agenda } from "../../state/polls/agenda.js" */
 /** @import { Poll } from "../../state/polls/results.js" */
+/** @import { AgendaLoop } from "./context.js" */
 
 /**
- * @param {Agenda} agenda
+ * @param {AgendaLoop} loop
  * @param {Poll} poll a closed one
  */
-export const projectButton = (agenda, poll) => button(t("pollProject"), {
+export const projectButton = (loop, poll) => button(t("pollProject"), {
   class: "project small", icon: "expand",
   "aria-label": t("actionOn", { action: t("pollProject"), name: poll.question }),
-}, () => openWideDialog(poll.question, "projection", () => ({ body: projectedResult(agenda, poll) })));
+}, () => openWideDialog(poll.question, "projection", () => ({ body: projectedResult(loop, poll) }), "hall"));
 
 /**
  * Returns the lists as a webinar's audience gets them.
@@ -31,11 +32,16 @@ function forAudience(poll) {
 }
 
 /**
- * @param {Agenda} agenda
+ * @param {AgendaLoop} loop
  * @param {Poll} poll a closed one
  */
-export function projectedResult(agenda, poll) {
-  const loaded = agenda.listsOf(poll), connect = () => hasLists(poll) && agenda.loadLists(poll);
+export function projectedResult(loop, poll) {
+  const loaded = listsOf(loop.state, poll);
+  /** @type {typeof fitText} */
+  function connect(element, signal) {
+    if (hasLists(poll)) loop.update(wantLists, poll);
+    fitText(element, signal);
+  }
   return h("div", { key: "result", class: "projected", connect },
     box("headline", verdict(poll), box("stack tight", explain(poll).map((line) => h("p", {}, line)))),
     poll.counts && tally(poll),

@@ -1,12 +1,17 @@
 // @ts-check
 // The result of a poll or a vote.
 import { number, t } from "../../../../web/page/i18n.js";
+import { discardDraft } from "../../../../web/page/state/drafts.js";
 import { h, memo } from "../../../../web/page/ui/elements.js";
-import { box, hint, icon } from "../../../../web/page/ui/widgets.js";
+import { box, button, hint, icon } from "../../../../web/page/ui/widgets.js";
+import { listsOf, wantLists } from "../../state/polls/agenda.js";
+import { entriesOf } from "../../state/polls/ballots.js";
+import { isVerified } from "../../state/polls/polls.js";
+import { describeLostTicks, ticksForm } from "../../state/polls/recorder.js";
 import { CHOICE_LOOKS, choicesOf, explain, groupsOf, partiesOf } from "../../state/polls/results.js";
 
-/** @import { Agenda } from "../../state/polls/agenda.js" */
 /** @import { Poll, Voter } from "../../state/polls/results.js" */
+/** @import { AgendaLoop } from "./context.js" */
 
 const SYMBOLS = { adopted: "done", rejected: "close", no_quorum: "warning", cancelled: "minus" };
 
@@ -30,12 +35,12 @@ export const verdict = ({ outcome }) =>
 export const hasLists = ({ kind, outcome }) => kind !== "quick" && outcome !== "cancelled";
 
 /**
- * @param {Agenda} agenda
+ * @param {AgendaLoop} loop
  * @param {Poll} poll a closed one
  */
-export const resultView = (agenda, poll) => box("stack tight",
+export const resultView = (loop, poll) => box("stack tight",
   verdict(poll), poll.counts && tally(poll), box("lines reasons", explain(poll).map((line) => hint(line))),
-  hasLists(poll) && lists(agenda, poll));
+  hasLists(poll) && lists(loop, poll));
 
 /** @param {Voter} voter */
 function nameItem(voter) {
@@ -60,12 +65,12 @@ const receiptList = (vote) => vote.receipts && box("receipts",
 
 /**
  * The published lists of a vote, which load when the user opens them.
- * @param {Agenda} agenda
+ * @param {AgendaLoop} loop
  * @param {Poll} vote
  */
-function lists(agenda, vote) {
-  const loaded = agenda.listsOf(vote);
-  return h("details", { class: "lists", ontoggle: ({ target }) => target.open && agenda.loadLists(vote) },
+function lists(loop, vote) {
+  const loaded = listsOf(loop.state, vote);
+  return h("details", { class: "lists", ontoggle: ({ target }) => target.open && loop.update(wantLists, vote) },
     h("summary", {}, t("voteLists")),
     memo("lists", [loaded], () => box("stack tight listing",
       loaded?.error && hint(loaded.error),
@@ -75,11 +80,11 @@ function lists(agenda, vote) {
 /**
  * Says whether the user's secret ballots are in the count. Their receipts stay folded, because whoever sees one on a
  * shared screen can look up its choice.
- * @param {import("../../state/polls/polls.js").Polls} polls
+ * @param {Readonly<import("../../state/polls/polls.js").PollsState>} state
  * @param {Poll} vote
  */
-export function ownReceipts(polls, vote) {
-  const codes = polls.ballots.of(vote).flatMap(({ receipt }) => receipt ?? []), verified = polls.verified(vote);
+export function ownReceipts(state, vote) {
+  const codes = entriesOf(state, vote).flatMap(({ receipt }) => receipt ?? []), verified = isVerified(state, vote);
   return codes.length > 0 && vote.outcome !== "cancelled" && box("stack tight",
     h("p", { class: ["verification", verified === false && "alert"], role: "status" },
       verified !== undefined && t(verified ? "voteVerified" : "voteAltered")),
@@ -87,4 +92,18 @@ export function ownReceipts(polls, vote) {
       h("summary", {}, t("voteOwnReceipts")),
       hint(t("voteOwnReceiptsHint")),
       codes.map((code) => h("p", {}, h("code", {}, code)))));
+}
+
+/**
+ * Tells the chair of their ticks that can no longer be recorded. It is a live region, so draw it in any case.
+ * @param {AgendaLoop} loop
+ * @param {Poll} vote
+ * @param {boolean} [silent]
+ */
+export function lostTicks(loop, vote, silent = false) {
+  const text = silent ? "" : describeLostTicks(loop.state, vote);
+  return h("div", { key: "lost", class: "lost-ticks", role: "alert" }, text && box("alert stack tight",
+    h("p", {}, text),
+    vote.state === "closed" && box("row",
+      button(t("dismiss"), { class: "small", "data-draft": "discard" }, () => loop.update(discardDraft, ticksForm(vote))))));
 }
