@@ -66,6 +66,7 @@ import screens from "./cases/screens.mjs";
 import sdk from "./cases/sdk.mjs";
 import sdkFailover from "./cases/sdk-failover.mjs";
 import secret from "./cases/secret.mjs";
+import lobby from "./cases/lobby.mjs";
 import service from "./cases/service.mjs";
 import settings from "./cases/settings.mjs";
 import sharp, { busy } from "./cases/sharp.mjs";
@@ -141,6 +142,7 @@ const after = [
   { name: "phones", cases: phones },
   { name: "kamailio", cases: kamailio },
   ...service,
+  lobby,
   webinar,
   crowd,
   ...["chromium", "firefox"].flatMap((browser) => [effects(browser), invitation(browser), jury(browser)]),

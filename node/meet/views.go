@@ -29,9 +29,10 @@ type meetingView struct {
 	Attendance bool             `json:"attendance"`
 	Encrypted  bool             `json:"encrypted"`
 	presetsView
-	// Colleague, Listens, Held, User and Owner describe the caller. Only hosts get the last two fields.
+	// Colleague, Listens, Admitted, Held, User and Owner describe the caller. Only hosts get the last two fields.
 	Colleague bool       `json:"colleague"`
 	Listens   bool       `json:"listens,omitempty"` // in a webinar, without the floor
+	Admitted  bool       `json:"admitted,omitempty"`
 	Held      bool       `json:"held,omitempty"`
 	User      string     `json:"user,omitempty"`
 	Owner     bool       `json:"owns"`
@@ -65,7 +66,8 @@ func (s *Service) viewFor(c *webapi.Call, m *meetpb.Meeting) *meetingView {
 	v := s.view(m, c.Role())
 	v.Colleague, v.User, v.Owner = c.Proof.Colleague, c.Pass.User, c.Standing.Owner
 	v.Listens = !c.Controls.MayPublish(c.Standing)
-	v.Held = c.Controls.Decide(c.Standing, c.Proof, s.api.Now()) == rights.Held
+	verdict := c.Controls.Decide(c.Standing, c.Proof, s.api.Now())
+	v.Admitted, v.Held = verdict == rights.Admitted, verdict == rights.Held
 	if v.Role == rights.Host {
 		v.HostLink = m.Owner == ""
 		if directory.HasAccount(m) {

@@ -46,6 +46,8 @@ async function enter(ctx) {
     await page.fill("#name", who.name);
     if (who.door(ctx.room) === "/") await page.fill("#room", ctx.room);
     assert((await page.inputValue("#room")) === ctx.room, `the link did not fill in the room: "${await page.inputValue("#room")}"`);
+    assert(await page.isHidden("#region-list"), "the lobby shows the regions unasked");
+    await page.click("#regions-open");
     await page.locator("#region-list label", { hasText: who.place }).click();
     await until(`${who.name}'s page has measured every region`, 8, async () => {
       const rows = await page.locator("#region-list .detail").allTextContents();

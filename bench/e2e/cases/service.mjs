@@ -8,7 +8,7 @@ import { cli, nodes } from "../lib/cluster.mjs";
 import { need } from "../lib/program.mjs";
 import { signIn, startProvider } from "../lib/provider.mjs";
 import { interfaceAddress, Served } from "../lib/served.mjs";
-import { openPanel, shows, visit } from "../lib/visit.mjs";
+import { chooseRegion, openPanel, shows, visit } from "../lib/visit.mjs";
 
 /** Pages are served on loopback, which browsers treat as a secure context. */
 async function start(ctx, address, regions, options) {
@@ -63,8 +63,7 @@ async function createMeeting(ctx) {
 }
 
 async function enter(page, region) {
-  await shows(page, "#region-list label", Object.keys(nodes).length);
-  await page.$$eval("#region-list label", (labels, region) => labels.find((l) => l.textContent.toLowerCase().includes(region)).click(), region);
+  await chooseRegion(page, region);
   await page.click("#go");
 }
 

@@ -9,6 +9,7 @@ import { open } from "../lib/browser.mjs";
 import { assert, until } from "../lib/check.mjs";
 import { speakingMicrophone, startModels } from "../lib/models.mjs";
 import { strings } from "../lib/texts.mjs";
+import { chooseRegion } from "../lib/visit.mjs";
 import { all } from "../network/deployment.mjs";
 import { startAudioServer } from "../soak/audioserver.mjs";
 import { say, shows } from "../workday/office.mjs";
@@ -96,15 +97,15 @@ async function start(ctx) {
   const [room, laptop] = await all(["Salle Jaurès", "Léa"].map(async (name, i) => {
     const browser = await deployment.launch("chromium", `table-${i}`, "home", real);
     const view = await arrive(ctx, browser, name, rig.meeting.guest, FRENCH);
-    await view.page.click("#setup details:has(#speaker-choice) summary");
+    await view.page.click("#devices-choose");
     return view;
   }));
   Object.assign(ctx, { table: room.page, laptop: laptop.page, findings: new Set() });
   ctx.user = new KeyboardUser(laptop, ctx.findings, deployment.out);
   await room.page.check("#with-unprocessed");
   await laptop.page.selectOption("#speaker-choice", { label: "Air" });
-  await laptop.page.click("#region-list label:has-text('Lyon')");
-  await room.page.click("#region-list label:has-text('Paris')");
+  await chooseRegion(laptop.page, "Lyon");
+  await chooseRegion(room.page, "Paris");
   await all([room, laptop].map(({ page }) => join(page)));
   await laptop.page.click("#microphone:not(.off)");
 }
@@ -196,7 +197,7 @@ async function reload(ctx) {
   const { user, laptop } = ctx;
   await laptop.reload();
   await user.check("companion-lobby", "#with-companion:checked");
-  await laptop.click("#region-list label:has-text('Lyon')");
+  await chooseRegion(laptop, "Lyon");
   await join(laptop);
   await has(laptop, NOTHING);
   await isMarked(ctx, true);
@@ -371,7 +372,7 @@ async function usePlainPage({ deployment }) {
   await page.addInitScript(watchAudio);
   await page.reload();
   await shows(page, "#with-companion:checked");
-  await page.click("#region-list label:has-text('Paris')");
+  await chooseRegion(page, "Paris");
   await join(page);
   await shows(page, "#grid li.own", strings.en.markCompanion);
   await shows(witness.view.page, "#people-list .sits-with", "In the room with Zoe");

@@ -15,6 +15,14 @@ export function shows(page, selector, count = 1) {
     [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility()).length === count || document.body.innerText, [selector, count]));
 }
 
+/** Chooses a region in the lobby, in either browser. */
+export async function chooseRegion(page, region) {
+  await shows(page, "#regions-open");
+  await page.click("#regions-open");
+  await page.$$eval("#region-list label", (labels, region) =>
+    labels.find((label) => label.textContent.toLowerCase().startsWith(region.toLowerCase())).click(), region);
+}
+
 export async function openPanel(host, id) {
   if (!(await host.isVisible(`#${id}`))) await host.click(`#${id}-toggle`);
 }

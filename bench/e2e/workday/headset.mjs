@@ -33,7 +33,7 @@ async function run(ctx) {
   ctx.guests.push({ view });
   // Without udev, Chromium learns of a change only when it lists the devices.
   await page.evaluate(() => setInterval(() => navigator.mediaDevices.enumerateDevices(), 500));
-  await page.click("#setup details:has(#speaker-choice) summary");
+  await page.click("#devices-choose");
   await page.selectOption("#speaker-choice", { label: "Headset" });
   await page.selectOption("#microphone-choice", { label: "HeadsetMic" });
   await page.fill("#name", "listener");

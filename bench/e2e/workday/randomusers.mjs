@@ -90,7 +90,7 @@ class User {
   }
 
   async #join() {
-    await shows(this.page, "#region-list label");
+    await shows(this.page, "#regions-open");
     await this.page.evaluate((name) => {
       document.getElementById("name").value = name;
       [...document.querySelectorAll("#region-list label")].find((label) => label.textContent.includes("Lyon"))?.click();
@@ -222,7 +222,7 @@ class User {
     }
     if (fault === "crash") { // one node at a time, and never the one that serves the page and the colleague
       return (office.crash = Promise.resolve(office.crash).then(async () => {
-        const region = (await page.$eval("#place", (place) => place.textContent)).includes("Nice") ? "nice" : "lyon";
+        const region = await page.evaluate(() => globalThis.maille.call?.state.room.self.region) === "nice" ? "nice" : "lyon";
         await all([served.crash(region), this.#act(random)]);
         await served.restart(region);
       }));

@@ -2,14 +2,16 @@
 // Connects the lobby of node/web to the meeting that the user has opened, and the end of a call to the next screen.
 import { sleep } from "../../web/page/client/sleep.js";
 import { Lobby, startEncryption } from "../../web/page/extension.js";
-import { t } from "../../web/page/i18n.js";
+import { language, t } from "../../web/page/i18n.js";
 import { UNNAMED } from "../../web/page/state/extension.js";
+import { observeStores } from "../../web/page/state/store.js";
 import { focus } from "../../web/page/ui/render.js";
+import { explainEnd, reenter } from "./client/admission.js";
 import { ApiError } from "./client/api.js";
 import { fileStore } from "./client/attachments.js";
 import { noteDeparture, tabID } from "./client/tab.js";
 import { serveCall } from "./incall.js";
-import { Entrance } from "./state/entrance.js";
+import { askToJoin, giveUp, renameVisitor, showEntrance, startEntrance } from "./state/entrance.js";
 import { titleOf } from "./state/format.js";
 import { invitationURL } from "./state/invitation.js";
 import { isRefusal } from "./state/outcome.js";
@@ -20,30 +22,45 @@ import { clearScreen } from "./ui/shell.js";
 /** @import { Failure } from "../../web/page/state/extension.js" */
 /** @import { MeetingContext } from "./state/context.js" */
 
+/**
+ * @typedef {{context: MeetingContext, entrance: ReturnType<typeof startEntrance>}} Visit
+ * @typedef {"" | "lobby" | "joining" | "call" | "out"} JoinPhase "" on any screen that the lobby has not led to
+ */
+
 /** In ms: how long an instant meeting waits to learn the nearest region. */
 const REGION_TIMEOUT = 1000;
 
 /** @type {Lobby} a document has one, which serves every meeting that the user opens */
 let lobby;
-/** @type {Entrance} of the meeting that the lobby shows */
+/** @type {Visit} of the meeting that the lobby shows */
 let shown;
-/** @type {Entrance} of the meeting that the user last asked to join */
+/** @type {Visit} of the meeting that the user last asked to join */
 let joined;
 /** @type {ReturnType<typeof startEncryption> | undefined} for the meeting that the lobby shows, so that Join is quick */
 let prepared;
 
 /** @param {MeetingContext} context */
 export function showJoin(context) {
-  const { meeting, signal } = context;
-  shown = new Entrance(context);
+  const { meeting, session, signal } = context, ended = new AbortController();
   lobby ??= createLobby(context);
+  shown = { context, entrance: startEntrance(context, ended.signal) };
   clearScreen();
+  lobby.fixName(session.user?.name);
   if (meeting.listens) lobby.turnOffDevices();
   lobby.show();
   document.title = `${t("join")} – ${titleOf(meeting)} – ${t("product")}`;
-  shown.followNotices(() => Boolean(lobby.call?.state.entered));
-  signal.addEventListener("abort", () => lobby.hide());
+  signal.addEventListener("abort", () => {
+    lobby.hide(); // the entrance must still run, to leave the waiting room
+    ended.abort();
+  });
   if (context.client.encrypted) prepareEncryption(context);
+}
+
+/** @returns {JoinPhase} */
+export function joinPhase() {
+  if (!shown || shown.context.signal.aborted) return "";
+  if (lobby.call?.state.entered) return "call";
+  return !lobby.state.shown ? "out" : lobby.state.joining ? "joining" : "lobby";
 }
 
 /** @param {MeetingContext} context */
@@ -76,26 +93,30 @@ export async function joinNow(path) {
   if (shown?.context.meeting.path !== path) return;
   const { signal } = shown.context;
   await Promise.race([lobby.measured, sleep(REGION_TIMEOUT)]);
-  const { fields, joining } = lobby.state;
-  if (!signal.aborted && fields.name && !joining) lobby.submit();
+  if (!signal.aborted && lobby.state.fields.name) lobby.submit();
 }
 
 /** @param {MeetingContext} context */
 function createLobby({ session }) {
   /** @type {(route: string, body?: object) => Promise<unknown>} */
   const post = (route, body) => joined.context.client.post(route, body);
-  addEventListener("pagehide", () => joined?.withdraw());
+  observeStores(() => {
+    const visible = ["lobby", "joining"].includes(joinPhase());
+    if (shown && !shown.entrance.signal.aborted && visible !== shown.entrance.state.shown) {
+      shown.entrance.update(showEntrance, visible);
+    }
+  });
   return new Lobby({
-    wish: { name: session.user?.name },
-    editable: session.user ? [] : ["name"],
-    lobbyParts: () => lobbyParts(shown, lobby),
+    wish: {},
+    editable: ["name"],
+    lobbyParts: () => lobbyParts(shown.context, shown.entrance.state, lobby),
     room: () => shown.context.meeting.id,
-    admit({ name }) {
+    admit({ name }, signal) {
       joined = shown;
-      return admit(joined, name);
+      return admit(joined, name, signal);
     },
     started: (call) => serveCall(joined.context, call, (name) => {
-      joined.rename(name);
+      joined.entrance.update(renameVisitor, name);
       lobby.rename(name);
     }),
     raiseHand: (raised) => post("/hand", { raised }),
@@ -109,25 +130,26 @@ function createLobby({ session }) {
       // A reload keeps the hand's place in the queue, but one who leaves gives it up. It would otherwise expire.
       const left = !why && noteDeparture();
       if (left && call.state.room.self.hand) post("/hand", { raised: false }).catch(() => {});
-      if (!joined.context.signal.aborted) leaveCall(joined, why);
+      if (!joined.context.signal.aborted) leaveCall(joined.context, why);
     },
   });
 }
 
 /**
- * @param {Entrance} entrance
+ * @param {Visit} visit
  * @param {string} name
+ * @param {AbortSignal} signal aborts when the user gives up
  * @returns {Promise<import("../../web/page/extension.js").Admission | null>} null if the user gave up or was refused
  */
-async function admit(entrance, name) {
-  const { client } = entrance.context;
-  if (!client.encrypted) return requestAdmission(entrance, name);
+async function admit(visit, name, signal) {
+  const { client } = visit.context;
+  if (!client.encrypted) return requestAdmission(visit, name, signal);
   // Before the wait, during which the node that serves the worker can fail.
   const encryption = await takeEncryption(client.id).catch((err) => {
     throw new ApiError("encryption_unavailable", String(err));
   });
   try {
-    const admission = await requestAdmission(entrance, name);
+    const admission = signal.aborted ? null : await requestAdmission(visit, name, signal);
     if (!admission) encryption.close();
     else if (!encryption.running) throw new ApiError("encryption_unavailable");
     return admission && { ...admission, encryption };
@@ -138,36 +160,40 @@ async function admit(entrance, name) {
 }
 
 /**
- * @param {Entrance} entrance
+ * @param {Visit} visit
  * @param {string} name
+ * @param {AbortSignal} signal
  * @returns {ReturnType<typeof admit>}
  */
-async function requestAdmission(entrance, name) {
-  const { context } = entrance, { meeting, signal } = context, visitor = { name, tab: tabID() };
-  try {
-    const { token, waited } = await entrance.enter(visitor);
-    if (signal.aborted) return null;
-    if (waited) focus("name");
-    if (!token) return null;
-    if (waited) lobby.cue("admitted");
-    const renew = () => entrance.reenter(visitor), files = fileStore(context.client, context.session);
-    return { token, room: meeting.id, title: titleOf(meeting), invitation: invitationURL(meeting), renew, files };
-  } catch (err) {
-    if (signal.aborted) return null;
-    if (!isRefusal(err)) throw err;
+async function requestAdmission({ context, entrance }, name, signal) {
+  entrance.update(askToJoin, { name, tab: tabID(), language });
+  signal.addEventListener("abort", () => entrance.update(giveUp));
+  /** @type {import("./state/entrance.js").Outcome} */
+  const { token, error, waited } = await new Promise((resolve) => {
+    entrance.subscribe(({ outcome }) => outcome && resolve(outcome));
+  });
+  if (error && !isRefusal(error)) throw error;
+  if (error) {
     lobby.hide();
-    showFailure(context, err);
-    return null;
+    showFailure(context, error);
   }
+  if (!token) return null;
+  if (waited) {
+    focus("go");
+    lobby.cue("admitted");
+  }
+  const { client, meeting, session } = context;
+  const renew = () => reenter(context, entrance.state.visitor), files = fileStore(client, session);
+  return { token, room: meeting.id, title: titleOf(meeting), invitation: invitationURL(meeting), renew, files };
 }
 
 /**
  * Shows why the call has ended, or the waiting room if a host has sent the user there.
- * @param {Entrance} entrance
+ * @param {MeetingContext} context
  * @param {Failure | null} why
  */
-async function leaveCall(entrance, why) {
-  const { context } = entrance, cause = await entrance.explainEnd(why);
+async function leaveCall(context, why) {
+  const cause = await explainEnd(context, why);
   if (context.signal.aborted) return;
   if (cause !== "held") return showCallEnd(context, cause);
   lobby.turnOffDevices(); // the return can come at any time

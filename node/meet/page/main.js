@@ -1,16 +1,19 @@
 // @ts-check
 // Starts the meeting service's page, and shows the screen for the URL. Navigation never loads another document or
 // script, because the node that served them may have failed since.
+import { hasDrafts } from "../../web/page/browser/keptdrafts.js";
 import { list } from "../../web/page/client/extension.js";
 import { startPage, supportsEncryption } from "../../web/page/extension.js";
 import { catalogue, t } from "../../web/page/i18n.js";
+import { observeStores } from "../../web/page/state/store.js";
 import { ApiError, MeetingClient, failoverOrder } from "./client/api.js";
 import { isEncrypted, meetingIn, repair } from "./client/links.js";
 import { noteSignIn, takeReturnPath } from "./client/tab.js";
-import { joinNow, showJoin } from "./join.js";
-import { Account } from "./state/account.js";
+import { joinNow, joinPhase, showJoin } from "./join.js";
+import { checkSession, loadSession, mustReopen, userOf, watchAccount } from "./state/account.js";
 import { ACCESSIBILITY, GUIDE, HOME } from "./state/context.js";
 import { showAccessibility } from "./ui/accessibility.js";
+import { account } from "./ui/account.js";
 import { showActivities } from "./ui/activities.js";
 import { applyBrand } from "./ui/brand.js";
 import { showGuide } from "./ui/guide.js";
@@ -21,13 +24,13 @@ import { showSettings } from "./ui/settings.js";
 import { showSharedFiles } from "./ui/sharedfiles.js";
 import { mountShell, pageFeedback } from "./ui/shell.js";
 
+/** @import { Session } from "./client/api.js" */
 /** @import { Context } from "./state/context.js" */
 
 /** The screens that only a meeting's host can open, by URL fragment. */
 const hostScreens = new Map([
   ["#settings", showSettings], ["#activities", showActivities], ["#recordings", showRecordings],
 ]);
-const account = new Account();
 const origins = list().then(failoverOrder);
 /** @type {MeetingClient | undefined} */
 let client;
@@ -62,12 +65,13 @@ async function showRoute() {
   shownRoute = currentRoute();
   const context = { feedback: pageFeedback, signal: visit.signal, navigate, enter, replaceURL };
   try {
-    const session = await account.load();
+    await account.perform(loadSession);
+    const session = /** @type {Session} */ (account.state.session);
     applyBrand(session.brand ?? {});
     if (location.pathname === HOME) client = undefined; // its pass may belong to a link that another tab has revoked
     await screenAt(location.pathname)({ ...context, session });
   } catch (err) {
-    if (!context.signal.aborted) showFailure({ ...context, session: account.state.session }, err);
+    if (!context.signal.aborted) showFailure({ ...context, session: account.state.session ?? undefined }, err);
   }
 }
 
@@ -99,6 +103,23 @@ async function showMeeting(context) {
   await (hostScreen ?? showJoin)({ ...context, client, meeting });
 }
 
+/** Shows the screen again for whoever the user is now, unless that would interrupt them. */
+function followUser() {
+  client = undefined; // its pass is the previous user's
+  const personal = [showHome, showMeeting].some((show) => show === screenAt(location.pathname));
+  if (personal && mustReopen(account.state, joinPhase(), hasDrafts())) showRoute();
+}
+
+function watchHeader() {
+  const watched = !document.hidden && joinPhase() !== "call";
+  if (watched !== account.state.watched) account.update(watchAccount, watched);
+}
+
+account.subscribe((state, before) => before.session && userOf(state) !== userOf(before) && followUser());
+observeStores(watchHeader);
+document.addEventListener("visibilitychange", watchHeader);
+addEventListener("focus", () => account.update(checkSession));
+
 addEventListener("popstate", () => {
   if (currentRoute() !== shownRoute || hostKey()) showRoute();
 });
@@ -107,7 +128,7 @@ addEventListener("click", (event) => {
   const anchor = event.target instanceof Element ? event.target.closest("a") : null;
   const href = anchor?.getAttribute("href");
   const modified = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
-  if (href?.startsWith("/auth/signin") && !modified) noteSignIn();
+  if (href?.startsWith("/auth/signin") && !modified && !anchor?.target) noteSignIn();
   if (!href?.startsWith(HOME) || anchor?.download || anchor?.target || modified) return;
   event.preventDefault();
   navigate(href);
@@ -118,6 +139,6 @@ const signInError = `signin_${new URLSearchParams(location.search).get("signin_e
 history.replaceState(null, "", repair(location));
 const returnPath = takeReturnPath();
 if (returnPath && !isEncrypted(meetingIn(location.pathname))) history.replaceState(null, "", returnPath);
-mountShell(account);
+mountShell();
 await showRoute();
 if (signInError in catalogue) pageFeedback.error(t(signInError));

@@ -26,6 +26,7 @@ async function token({ room, name, region, token: given }) {
   try {
     response = await fetch("/dev/token", {
       method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ room, name, region }),
+      signal: AbortSignal.timeout(REQUEST_TIMEOUT),
     });
   } catch {
     throw Object.assign(new Error("no token"), { kind: navigator.onLine ? "unreachable" : "offline" });

@@ -37,8 +37,8 @@ import { draw, focus, mount } from "./ui/render.js";
  * @property {(keyof Fields)[]} editable the fields that the user can and must fill in
  * @property {() => import("./ui/lobby.js").LobbyParts} [lobbyParts] is a view
  * @property {() => string} [room] what Admission.room will be
- * @property {(choice: Choice) => Promise<Admission | null>} admit may take minutes, during which the preview continues;
- *   null cancels the join
+ * @property {(choice: Choice, signal: AbortSignal) => Promise<Admission | null>} admit may take minutes, during which
+ *   the preview continues; null cancels the join. The signal aborts if the user does.
  * @property {(call: Call) => import("./call.js").Feature | undefined} [started] called when the user has entered
  * @property {(why: Failure | null, call: Call) => void} [ended] replaces the return to the form; why is null if the
  *   user has left
@@ -51,6 +51,8 @@ import { draw, focus, mount } from "./ui/render.js";
 
 const REMEMBERED = /** @type {const} */ (["name", "room"]);
 const DEVICES = /** @type {const} */ (["camera", "microphone"]);
+/** In ms. A join takes less even on a slow mobile network. */
+const OVERDUE_DELAY = 4000;
 
 /** @extends {Store<LobbyState>} */
 export class Lobby extends Store {
@@ -58,6 +60,9 @@ export class Lobby extends Store {
   call;
   #extension;
   #preparation = new Preparation();
+  /** Of the last join. */
+  #attempt = new AbortController();
+  #overdueTimer = 0;
 
   /**
    * The form stays hidden until show is called.
@@ -75,6 +80,7 @@ export class Lobby extends Store {
       notice: (key, label) => this.set({ deviceNotice: t(key, { label }) }),
     });
     addEventListener("focus", () => this.#checkTabs());
+    addEventListener("pagehide", () => this.cancel());
     observeStores(() => this.#prepare());
     document.addEventListener("visibilitychange", () => this.#prepare());
     /** Resolves when every region has been probed. */
@@ -106,6 +112,7 @@ export class Lobby extends Store {
   }
 
   hide() {
+    this.cancel();
     this.set({ shown: false });
     this.controller.dispatch({ type: "preview", shown: false });
   }
@@ -150,6 +157,14 @@ export class Lobby extends Store {
     if ("room" in changes) this.#checkTabs();
   }
 
+  /** @param {string | undefined} name of the user's account. Without one, they enter a name. */
+  fixName(name) {
+    const { editable } = this.state, others = editable.filter((field) => field !== "name");
+    if (name === undefined && editable.includes("name")) return;
+    this.set({ editable: name === undefined ? ["name", ...others] : others });
+    this.edit({ name: name ?? memory.get("name") ?? "" });
+  }
+
   /** @param {string} name that the user has taken during a call, for this form and for later visits */
   rename(name) {
     this.edit({ name });
@@ -174,6 +189,7 @@ export class Lobby extends Store {
 
   /** Joins, unless a field is missing. */
   async submit() {
+    if (this.state.joining) return;
     this.update(submitForm);
     const { fields, editable, missing } = this.state;
     if (missing) return focus(missing);
@@ -181,13 +197,31 @@ export class Lobby extends Store {
     for (const field of REMEMBERED) if (editable.includes(field)) memory.set(field, choice[field]);
     this.#storeCompanion(); // the user can have entered the room's name after their choice
     if (!("RTCPeerConnection" in window)) return this.show(t("noWebRTC"), true);
+    const { signal } = this.#attempt = new AbortController();
+    this.#expectAnswer();
     try {
-      const admission = await this.#extension.admit({ ...choice, region: this.nodes().region });
-      if (admission) this.#start(choice.room, admission);
+      const admission = await this.#extension.admit({ ...choice, region: this.nodes().region }, signal);
+      if (signal.aborted) admission?.encryption?.close();
+      else if (admission) this.#start(choice.room, admission);
       else this.set({ joining: false });
     } catch (err) {
-      this.show(failure(err), true);
+      if (!signal.aborted) this.show(failure(err), true);
     }
+  }
+
+  #expectAnswer() {
+    clearTimeout(this.#overdueTimer);
+    this.#overdueTimer = setTimeout(() => this.set({ overdue: true }), OVERDUE_DELAY);
+    this.set({ overdue: false });
+  }
+
+  /** Gives up a join that has not entered the call yet. Whatever the server answers later is ignored. */
+  cancel() {
+    if (!this.state.joining) return;
+    this.#attempt.abort();
+    this.set({ joining: false });
+    this.call?.leave();
+    focus("go");
   }
 
   /**
@@ -196,11 +230,12 @@ export class Lobby extends Store {
    */
   #start(room, admission) {
     this.call?.leave();
+    this.#expectAnswer();
     // The user can change the region while they wait to be admitted.
     const extension = this.#extension, nodes = { ...this.nodes(), prepared: this.#preparation.take(admission.token) };
     const call = this.call = new Call({ room, admission, nodes, extension, controller: this.controller });
     this.#prepare();
-    call.subscribe(({ entered }, before) => entered && !before.entered && this.set({ shown: false }));
+    call.subscribe(({ entered }, before) => entered && !before.entered && this.set({ shown: false, joining: false }));
     call.join(admission.renew, (why) => {
       this.call = undefined;
       draw();

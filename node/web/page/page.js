@@ -2,6 +2,7 @@
 // What every entry module does before it shows anything.
 import { guardDrafts } from "./browser/keptdrafts.js";
 import { userLanguage } from "./browser/language.js";
+import { watchPresence } from "./browser/presence.js";
 import { download } from "./catalogue.js";
 import { use } from "./i18n.js";
 import { guardClicks } from "./ui/clickguard.js";
@@ -15,6 +16,7 @@ export async function startPage() {
   document.documentElement.lang = language;
   guardClicks();
   guardDrafts();
+  watchPresence();
   keepLongPastes();
   dismissPopovers();
 }

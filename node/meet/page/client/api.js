@@ -49,6 +49,7 @@ import { isEncrypted, leadsElsewhere } from "./links.js";
  * @property {boolean} [listens] the user would be in a webinar's audience
  * @property {boolean} [attendance]
  * @property {boolean} [colleague] like user and owns, this describes the caller
+ * @property {boolean} [admitted] the caller would enter without a wait
  * @property {boolean} [held] a host has sent the caller to the waiting room
  * @property {string} [user]
  * @property {boolean} [owns]

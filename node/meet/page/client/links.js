@@ -14,6 +14,12 @@ export const isEncrypted = (id) => id.endsWith("-e2ee");
 export const meetingIn = (path) => (typeof path === "string" && path.match(/^\/m\/([\w-]+)\/\w+$/)?.[1]) || "";
 
 /**
+ * Returns the path and the fragment that name a screen. It omits any other fragment, which may hold a key.
+ * @param {{pathname: string, hash: string}} url
+ */
+export const screenPath = ({ pathname, hash }) => pathname + (/^#[a-z-]+$/.test(hash) ? hash : "");
+
+/**
  * Reports whether a response has a link to anything but a meeting. The page follows and shares those links, so a node
  * could otherwise lead users to a meeting that it can read.
  * @param {any} response a meeting, or something that contains one

@@ -1,6 +1,6 @@
 // @ts-check
 // What this tab remembers across a reload and a sign-in.
-import { isEncrypted, meetingIn } from "./links.js";
+import { isEncrypted, meetingIn, screenPath } from "./links.js";
 
 const KEY = "maille.tab", RETURN_KEY = "maille.return";
 
@@ -38,13 +38,13 @@ export function noteDeparture() {
 /** After a sign-in, a node chooses the page. It must not exchange an encrypted meeting for one that it can read. */
 export function noteSignIn() {
   try {
-    if (isEncrypted(meetingIn(location.pathname))) sessionStorage.setItem(RETURN_KEY, location.pathname);
+    if (isEncrypted(meetingIn(location.pathname))) sessionStorage.setItem(RETURN_KEY, screenPath(location));
   } catch {
     // the link in the address bar still shows the mode
   }
 }
 
-/** @returns {string | null} once, the path of the encrypted meeting from which the user has left to sign in */
+/** @returns {string | null} once, the screen of the encrypted meeting from which the user has left to sign in */
 export function takeReturnPath() {
   try {
     const path = sessionStorage.getItem(RETURN_KEY);

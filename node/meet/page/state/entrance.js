@@ -1,25 +1,41 @@
 // @ts-check
 // The way into one meeting: what a visitor is told beforehand, the request to join, and the wait for admission.
-import { KeyVersion, Reason } from "../../../web/page/client/extension.js";
-import { sleep } from "../../../web/page/client/sleep.js";
-import { language, t } from "../../../web/page/i18n.js";
+import { t } from "../../../web/page/i18n.js";
+import { isDue } from "../../../web/page/state/effects.js";
 import { privacyNotices } from "../../../web/page/state/extension.js";
-import { Store } from "../../../web/page/state/store.js";
-import { POLL_INTERVAL, POLL_TIMEOUT, codeOf, isTransient } from "../client/api.js";
+import { JOIN_TIMEOUT, postJoin, withdraw } from "../client/admission.js";
+import { POLL_INTERVAL, POLL_TIMEOUT, isTransient } from "../client/api.js";
+import { ServiceLoop } from "./loop/loop.js";
+import { poll } from "./loop/polling.js";
+import { initialBase, runTask } from "./loop/tasks.js";
 
-/** @import { Failure } from "../../../web/page/state/extension.js" */
+/** @import { Answer, Visit, Visitor } from "../client/admission.js" */
+/** @import { Meeting } from "../client/api.js" */
 
 /**
- * @typedef {object} State
+ * @typedef {object} Entrance
+ * @property {boolean} shown the user can see the lobby. The call shows its own notices.
  * @property {string} notice says that the meeting is recorded, transcribed or has an attendance list
+ * @property {boolean} needsApproval as far as the page knows before it asks
+ * @property {Visitor} visitor
+ * @property {number} attempt counts the requests to join, so that the answer to a cancelled one is recognised
+ * @property {boolean} asking
+ * @property {number} sendAt when to ask next, or Infinity while a request runs
+ * @property {number} sentAt
  * @property {string} waitingFor why the server makes the user wait, or ""
+ * @property {boolean} listed the user has had an entry in the hosts' list during this attempt
+ * @property {Outcome | null} outcome of the last attempt, once it has ended
  *
- * @typedef {{name: string, tab: string}} Visitor
- * @typedef {{token?: string, reason: string, no_host?: boolean, held?: boolean}} Answer of the route /join
+ * @typedef {{token?: string, error?: unknown, waited: boolean}} Outcome has neither if the user gave up
+ * @typedef {import("./loop/tasks.js").Base<Visit> & Entrance} State
  */
 
 /** The reasons for which the user has an entry in the hosts' list. */
 const LISTED = ["held", "approval", "no_host"];
+
+/** @param {Meeting} meeting */
+const needsApproval = ({ admitted, role, access, colleague }) =>
+  !admitted && role !== "host" && (access === "waiting_room" || (access === "colleagues" && !colleague));
 
 /** @param {Answer} answer */
 function waitingReason({ reason, no_host: noHost, held }) {
@@ -28,131 +44,124 @@ function waitingReason({ reason, no_host: noHost, held }) {
 }
 
 /**
+ * @param {State} state
  * @param {Record<"recording" | "streaming" | "subtitles" | "transcript" | "minutes" | "attendance", boolean>} notices
  *   the response of the route /notices
  */
-function describeNotices(notices) {
+function describeNotices(state, notices) {
   const { recording, transcribing } = privacyNotices({ recording: notices.recording, streamed: notices.streaming },
     { ...notices, state: notices.subtitles ? "running" : "stopped" });
-  return [recording, transcribing, notices.attendance && t("attendanceNotice")].filter(Boolean).join(" ");
+  state.notice = [recording, transcribing, notices.attendance && t("attendanceNotice")].filter(Boolean).join(" ");
 }
 
-/** @extends {Store<State>} */
-export class Entrance extends Store {
-  /** @type {AbortController | undefined} */
-  #waiting;
-  /** The name that the user has taken during their call, or "". */
-  #newName = "";
+/** @param {State} state */
+function readNotices(state) {
+  poll(state, "notices", {
+    key: state.shown ? "notices" : "",
+    read: ({ client }) => client.request("GET", "/notices", { timeout: POLL_TIMEOUT }),
+    received: describeNotices,
+  });
+}
 
-  /** @param {import("./context.js").MeetingContext} context */
-  constructor(context) {
-    super({ notice: context.meeting.attendance ? t("attendanceNotice") : "", waitingFor: "" });
-    this.context = context;
+/**
+ * @param {State} state
+ * @param {boolean} shown
+ */
+export function showEntrance(state, shown) {
+  state.shown = shown;
+}
+
+/**
+ * Asks for an access token until the attempt has an outcome.
+ * @param {State} state
+ * @param {Visitor} visitor
+ */
+export function askToJoin(state, visitor) {
+  state.attempt++;
+  Object.assign(state, { visitor, asking: true, sendAt: state.now, waitingFor: "", listed: false, outcome: null });
+}
+
+/**
+ * @param {State} state
+ * @param {Omit<Outcome, "waited">} outcome
+ */
+function finish(state, outcome) {
+  Object.assign(state, { asking: false, waitingFor: "", outcome: { ...outcome, waited: state.waitingFor !== "" } });
+}
+
+/** @param {State} state */
+export function giveUp(state) {
+  if (!state.asking) return;
+  if (state.waitingFor) runTask(state, withdraw);
+  finish(state, {});
+}
+
+/**
+ * @param {State} state
+ * @param {string} reason
+ */
+function keepWaiting(state, reason) {
+  state.listed ||= LISTED.includes(reason);
+  Object.assign(state, { waitingFor: reason, sendAt: state.now + POLL_INTERVAL });
+}
+
+/**
+ * @param {State} state
+ * @param {number} attempt
+ * @param {Answer} answer
+ */
+function answered(state, attempt, answer) {
+  state.needsApproval = !answer.token && (state.needsApproval || LISTED.includes(waitingReason(answer)));
+  if (!state.asking && !answer.token) runTask(state, withdraw); // the request has knocked after the user gave up
+  if (!state.asking || attempt !== state.attempt) return;
+  if (answer.token) finish(state, { token: answer.token });
+  else keepWaiting(state, waitingReason(answer));
+}
+
+/**
+ * @param {State} state
+ * @param {number} attempt
+ * @param {unknown} error
+ */
+function failed(state, attempt, error) {
+  if (!state.asking || attempt !== state.attempt) return;
+  if (state.waitingFor && isTransient(error)) keepWaiting(state, "offline");
+  else finish(state, { error });
+}
+
+/** @param {State} state */
+function ask(state) {
+  const { asking, attempt, visitor, listed, waitingFor } = state;
+  if (!asking) return;
+  if (isDue(state, state.sendAt)) {
+    const fields = listed ? { ...visitor, waiting: true } : visitor, timeout = waitingFor ? POLL_TIMEOUT : JOIN_TIMEOUT;
+    Object.assign(state, { sendAt: Infinity, sentAt: state.now });
+    runTask(state, (visit) => postJoin(visit, fields, timeout),
+      (later, answer) => answered(later, attempt, answer), (later, err) => failed(later, attempt, err));
   }
+  // The client tries several nodes before a request fails.
+  if (waitingFor && state.sendAt === Infinity && isDue(state, state.sentAt + JOIN_TIMEOUT)) state.waitingFor = "offline";
+}
 
-  get #link() { return this.context.meeting.path.split("/").pop(); }
+/**
+ * @param {State} state
+ * @param {string} name replaces the one from the lobby whenever this call asks for a new token
+ */
+export function renameVisitor({ visitor }, name) {
+  visitor.name = name;
+}
 
-  /** @param {Visitor} visitor */
-  #request(visitor) {
-    const encryption = this.context.client.encrypted && { encrypted: true, key_version: KeyVersion.CURRENT };
-    return { ...visitor, link: this.#link, language, ...encryption };
-  }
-
-  /**
-   * Keeps the notice current until the user leaves the meeting's page.
-   * @param {() => boolean} inCall the call shows its own notices
-   */
-  async followNotices(inCall) {
-    const { client, signal } = this.context;
-    for (; !signal.aborted; await sleep(POLL_INTERVAL, signal)) {
-      if (inCall()) continue;
-      const notices = await client.request("GET", "/notices", { timeout: POLL_TIMEOUT }).catch(() => null);
-      if (notices) this.set({ notice: describeNotices(notices) });
-    }
-  }
-
-  /**
-   * Asks for an access token, and waits for it if necessary. It throws if the user is refused.
-   * @param {Visitor} visitor
-   * @returns {Promise<{token?: string, waited: boolean}>} without a token if the user gave up
-   */
-  async enter(visitor) {
-    this.#newName = "";
-    const body = this.#request(visitor);
-    /** @type {Answer} */
-    const answer = await this.context.client.post("/join", body);
-    return { token: answer.token ?? await this.#wait(body, waitingReason(answer)), waited: !answer.token };
-  }
-
-  /**
-   * Repeats the join request until it is granted.
-   * @param {object} body
-   * @param {string} reason
-   * @returns {Promise<string | undefined>}
-   */
-  async #wait(body, reason) {
-    const { client, signal } = this.context, waiting = this.#waiting = new AbortController();
-    signal.addEventListener("abort", () => waiting.abort(), { signal: waiting.signal });
-    try {
-      while (!signal.aborted) {
-        this.set({ waitingFor: reason });
-        if (LISTED.includes(reason)) body = { ...body, waiting: true };
-        await sleep(POLL_INTERVAL, waiting.signal);
-        if (waiting.signal.aborted) break;
-        /** @type {Answer} */
-        const answer = await client.request("POST", "/join", { body, timeout: POLL_TIMEOUT }).catch((err) => {
-          if (!isTransient(err)) throw err;
-          return { reason: "offline" };
-        });
-        if (answer.token) return waiting.signal.aborted ? undefined : answer.token;
-        reason = waitingReason(answer);
-      }
-      this.withdraw();
-      return undefined;
-    } finally {
-      waiting.abort();
-      this.#waiting = undefined;
-      this.set({ waitingFor: "" });
-    }
-  }
-
-  stopWaiting() { this.#waiting?.abort(); }
-
-  /** Removes the user's entry from the waiting room, if they wait. If the request is lost, the entry expires. */
-  withdraw() {
-    if (this.#waiting) this.context.client.request("POST", "/leave", { body: {}, keepalive: true }).catch(() => {});
-  }
-
-  /** @param {string} name replaces the one from the lobby whenever this call asks for a new token */
-  rename(name) { this.#newName = name; }
-
-  /**
-   * Asks for a new token after an outage. Unlike a click on Join, this never reopens a meeting that a host has ended.
-   * @param {Visitor} visitor
-   * @returns {Promise<import("../../../web/page/extension.js").Renewal>}
-   */
-  async reenter(visitor) {
-    const body = { ...this.#request(visitor), name: this.#newName || visitor.name, returning: true };
-    try {
-      const { token } = await this.context.client.request("POST", "/join", { body, timeout: POLL_TIMEOUT });
-      return token ? { token } : { waiting: true };
-    } catch (err) {
-      if (isTransient(err)) throw err;
-      return { refusal: { kind: `error_${codeOf(err)}`, text: codeOf(err) } };
-    }
-  }
-
-  /**
-   * The node also reports a removal when the user is sent to the waiting room, or has been signed out.
-   * @param {Failure | null} why the call has ended
-   * @returns {Promise<Failure | null | "held">}
-   */
-  async explainEnd(why) {
-    if (why?.kind !== "left" || Number(why.text) !== Reason.PARTICIPANT_REMOVED) return why;
-    const { client, meeting } = this.context, options = { body: { link: this.#link }, timeout: POLL_TIMEOUT };
-    const opened = await client.request("POST", "/open", options).catch(() => null);
-    if (opened?.held) return "held";
-    const signedOut = opened && meeting.user && opened.user !== meeting.user;
-    return signedOut ? { kind: "error_signed_out", text: "signed_out" } : why;
-  }
+/**
+ * @param {Visit} visit
+ * @param {AbortSignal} signal
+ * @returns {ServiceLoop<State>}
+ */
+export function startEntrance({ client, meeting }, signal) {
+  /** @type {State} */
+  const initial = {
+    ...initialBase(), shown: false, notice: meeting.attendance ? t("attendanceNotice") : "",
+    needsApproval: needsApproval(meeting), visitor: { name: "", tab: "", language: "" }, attempt: 0, asking: false,
+    sendAt: Infinity, sentAt: 0, waitingFor: "", listed: false, outcome: null,
+  };
+  return new ServiceLoop(initial, { io: { client, meeting }, signal, reconcilers: [ask, readNotices] });
 }

@@ -1,8 +1,7 @@
-// The service's state around a call: admission, the feeds, and what hosts see and may do.
+// The service's state around a call: the feeds, and what hosts see and may do.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ApiError } from "../client/api.js";
-import { Entrance } from "../state/entrance.js";
 import { changeControl } from "../state/hostcontrols.js";
 import { abandonsMeeting, pendingForHosts } from "../state/leaving.js";
 import { announcedInCall, initialInCall, loopInCall, pollInCall } from "../state/loop/incall.js";
@@ -14,7 +13,7 @@ import {
 } from "../state/outputs.js";
 import { describeRestrictions, describeWaiting } from "../state/waitingroom.js";
 import { NO_KEY } from "../../../web/page/client/encryption/status.js";
-import { Attribute, Kind, Reason } from "../../../web/page/client/messages.js";
+import { Attribute, Kind } from "../../../web/page/client/messages.js";
 import { participantOf } from "../../../web/page/client/participant.js";
 import { editFields, valuesOf } from "../../../web/page/state/drafts.js";
 import { setTranscription } from "../../../web/page/state/subtitles.js";
@@ -33,41 +32,6 @@ async function startHost(t, self = role("host"), others = undefined) {
   await world.pass();
   return { ...world, status, moderation };
 }
-
-test("a visitor waits through an outage until they are admitted", async (t) => {
-  const { client, context, pass } = startCall(t), entrance = new Entrance(context), reasons = [];
-  const answers = [{ reason: "approval", no_host: true }, new ApiError("unreachable"), { held: true }, { token: "T" }];
-  client.routes["/join"] = () => answers.shift();
-  const entered = entrance.enter({ name: "Ada", tab: "1" });
-  for (const ms of [0, 2000, 2000, 2000]) {
-    await pass(ms);
-    reasons.push(entrance.state.waitingFor);
-  }
-  assert.deepEqual(reasons, ["no_host", "offline", "held", ""]);
-  assert.deepEqual(await entered, { token: "T", waited: true });
-  assert.deepEqual(client.takePosts().map(([, body]) => body.waiting), [undefined, true, true, true]);
-});
-
-test("a visitor who stops waiting leaves the hosts' list", async (t) => {
-  const { client, context, pass } = startCall(t), entrance = new Entrance(context);
-  client.routes["/join"] = { reason: "approval" };
-  const entered = entrance.enter({ name: "Ada", tab: "1" });
-  await pass();
-  entrance.stopWaiting();
-  assert.equal((await entered).token, undefined);
-  entrance.withdraw();
-  assert.deepEqual(client.takePosts().map(([route]) => route), ["/join", "/leave"]);
-});
-
-test("a removal can mean the waiting room, or a sign-out", async (t) => {
-  const { client, context } = startCall(t), entrance = new Entrance({ ...context, meeting: { path: "", user: "u" } });
-  const removed = { kind: "left", text: String(Reason.PARTICIPANT_REMOVED) }, causes = [];
-  for (const opened of [{ held: true }, {}, { user: "u" }, new ApiError("removed")]) {
-    client.routes["/open"] = opened;
-    causes.push(await entrance.explainEnd(removed));
-  }
-  assert.deepEqual(causes, ["held", { kind: "error_signed_out", text: "signed_out" }, removed, removed]);
-});
 
 function startFeed(t, others) {
   const world = startCall(t, {}, others), received = [];

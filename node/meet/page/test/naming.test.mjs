@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ApiError } from "../client/api.js";
-import { Entrance } from "../state/entrance.js";
 import { nameForm, namingOffer, saveName, startNaming, unfinishedRenames } from "../state/naming.js";
 import { Attribute, Kind } from "../../../web/page/client/messages.js";
 import { participantOf } from "../../../web/page/client/participant.js";
@@ -46,19 +45,14 @@ for (const [who, self, count, notified] of [
   });
 }
 
-test("a reconnect uses the name that the server has accepted, and the next join that of the form", async (t) => {
-  const { call, client, context } = startCall(t, guest("Ada")), entrance = new Entrance(context);
-  const naming = startNaming(context, call, (name) => entrance.rename(name)), visitor = { name: "Ada", tab: "1" };
-  const reconnectsAs = (who) => entrance.reenter(who).then(() => client.takePosts().at(-1)[1].name);
-  Object.assign(client.routes, { "/join": { token: "T" }, "/name": new ApiError("rate_limited") });
+test("the lobby learns only a name that the server has accepted", async (t) => {
+  const { call, client, context } = startCall(t, guest("Ada")), names = [];
+  const naming = startNaming(context, call, (name) => names.push(name));
+  client.routes["/name"] = new ApiError("rate_limited");
   await assert.rejects(rename(naming, call.state.room.self, "Eve"));
-  assert.equal(await reconnectsAs(visitor), "Ada");
   client.routes["/name"] = { name: "Ada King" };
   await rename(naming, call.state.room.self, "Ada   King");
-  assert.deepEqual([await reconnectsAs(visitor), call.notices], ["Ada King", ["You are now called Ada King."]]);
-  const next = { name: "Bob", tab: "2" };
-  await entrance.enter(next);
-  assert.equal(await reconnectsAs(next), "Bob");
+  assert.deepEqual([names, call.notices], [["Ada King"], ["You are now called Ada King."]]);
 });
 
 test("a caller's name is not replaced unseen, and its draft outlasts a reload but not the caller", async (t) => {

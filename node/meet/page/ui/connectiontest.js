@@ -5,9 +5,10 @@ import { Feedback } from "../../../web/page/state/feedback.js";
 import { openDialog } from "../../../web/page/ui/dialogs.js";
 import { h } from "../../../web/page/ui/elements.js";
 import { box, button, feedbackArea } from "../../../web/page/ui/widgets.js";
+import { measureConnection } from "../client/connectiontest.js";
 import { startPattern } from "../media/pattern.js";
 import { copy } from "../state/clipboard.js";
-import { ConnectionTest } from "../state/connectiontest.js";
+import { startConnectionTest } from "../state/connectiontest.js";
 
 /** @import { Result } from "../state/connectiontest.js" */
 
@@ -16,16 +17,19 @@ import { ConnectionTest } from "../state/connectiontest.js";
  * @param {import("../../../web/page/extension.js").Lobby} lobby
  */
 export function openConnectionTest(client, lobby) {
-  const test = new ConnectionTest(), feedback = new Feedback();
-  const { signal } = openDialog(t("testConnection"), ({ close }) => testView(test.state.result, feedback, close));
+  const closed = new AbortController(), { signal } = closed, feedback = new Feedback();
   /** @param {"camera" | "microphone"} input */
   const device = (input) => ({ problem: lobby.state.devices.inputs[input].problem, label: lobby.deviceLabel(input) });
-  const readDevices = () => ({ camera: device("camera"), microphone: device("microphone") });
-  test.run({ client, nodes: lobby.nodes(), startVideo: startPattern }, readDevices, signal);
+  const test = startConnectionTest({
+    measure: () => measureConnection({ client, nodes: lobby.nodes(), startVideo: startPattern }, signal),
+    equipment: () => ({ camera: device("camera"), microphone: device("microphone"), browser: navigator.userAgent }),
+  }, signal);
+  const dialog = openDialog(t("testConnection"), ({ close }) => testView(test.state.result, feedback, close));
+  dialog.signal.addEventListener("abort", () => closed.abort());
 }
 
 /**
- * @param {Result | undefined} result undefined while the test runs
+ * @param {Result | null} result null while the test runs
  * @param {Feedback} feedback
  * @param {() => void} close
  */

@@ -10,52 +10,67 @@ import { dialIn, encryptionLine } from "./invitation.js";
 import { scheduleLines } from "./schedule.js";
 
 /** @import { Lobby } from "../../../web/page/extension.js" */
-/** @import { Entrance } from "../state/entrance.js" */
+/** @import { MeetingContext } from "../state/context.js" */
+/** @import { State } from "../state/entrance.js" */
 
 /**
- * @param {Entrance} entrance
+ * @param {MeetingContext} context
+ * @param {Readonly<State>} entrance
  * @param {Lobby} lobby
  * @returns {import("../../../web/page/ui/extension.js").LobbyParts}
  */
-export function lobbyParts(entrance, lobby) {
-  const { context, state: { notice, waitingFor } } = entrance;
+export function lobbyParts(context, { notice, waitingFor, needsApproval }, lobby) {
   return {
     title: titleOf(context.meeting), nameLimit: NAME_LIMIT, listens: context.meeting.listens,
     notice: h("p", { id: "join-notice", class: "alert", role: "status" }, notice),
-    waiting: waitingFor && waitingView(entrance),
+    waiting: waitingFor && waitingView(waitingFor, lobby),
+    terms: terms(context, needsApproval),
     extra: details(context, lobby),
   };
 }
 
 /**
- * @param {import("../state/context.js").MeetingContext} context
+ * @param {MeetingContext} context
+ * @param {boolean} needsApproval
+ */
+function terms({ session, meeting, client }, needsApproval) {
+  const role = t(meeting.role === "host" ? "joinAsHost" : session.user ? "joinAsUser" : "joinAsGuest");
+  return [
+    client.encrypted && encryptionLine(),
+    hint(needsApproval ? `${role} ${t("joinWillWait")}` : role),
+    meeting.listens && hint(t("joinAsAudience")),
+    needsApproval && meeting.access === "colleagues" && !session.user && hint(t("joinSignInFirst")),
+  ];
+}
+
+/**
+ * @param {MeetingContext} context
  * @param {Lobby} lobby
  */
-function details({ session, meeting, client }, lobby) {
-  const host = meeting.role === "host", role = t(host ? "joinAsHost" : session.user ? "joinAsUser" : "joinAsGuest");
-  const outsider = !host && meeting.access === "colleagues" && !meeting.colleague;
-  const waits = outsider || (!host && meeting.access === "waiting_room");
+function details({ meeting, client }, lobby) {
   return box("stack tight",
-    client.encrypted && encryptionLine(),
-    hint(waits ? `${role} ${t("joinWillWait")}` : role),
-    meeting.listens && hint(t("joinAsAudience")),
-    outsider && !session.user && hint(t("joinSignInFirst")),
     scheduleLines(meeting),
     dialIn(meeting),
     box("row",
-      button(t("testConnection"), { id: "test-connection", icon: "network" }, () => openConnectionTest(client, lobby))),
-    host && box("row",
-      link(t("settings"), { id: "open-settings", icon: "devices" }, `${meeting.path}#settings`),
-      link(t("recordings"), { icon: "recorder" }, `${meeting.path}#recordings`)));
+      button(t("testConnection"), { id: "test-connection", class: "small", icon: "network" },
+        () => openConnectionTest(client, lobby)),
+      meeting.role === "host" && [
+        link(t("settings"), { id: "open-settings", class: "small", icon: "devices" }, `${meeting.path}#settings`),
+        link(t("recordings"), { class: "small", icon: "recorder" }, `${meeting.path}#recordings`),
+      ]));
 }
 
-/** @param {Entrance} entrance */
-function waitingView(entrance) {
-  const { waitingFor } = entrance.state;
+/**
+ * @param {string} waitingFor
+ * @param {Lobby} lobby
+ */
+function waitingView(waitingFor, lobby) {
+  const { microphone, camera } = lobby.state.devices.inputs, sends = microphone.wanted || camera.wanted;
   return h("div", { id: "waiting", class: "centred", "data-reason": waitingFor },
     box("emblem", icon("clock")),
     heading("h2", t("waitingTitle"), { "aria-describedby": "waiting-status", connect: (title) => title.focus() }),
     h("p", { id: "waiting-status", role: "status" }, t(`waiting_${waitingFor}`)),
     hint(t("waitingPrivate")),
-    button(t("stopWaiting"), { id: "stop-waiting" }, () => entrance.stopWaiting()));
+    sends && hint(t("waitingUnattended")),
+    button(t("stopWaiting"), { id: "stop-waiting" }, () => lobby.cancel()));
 }

@@ -7,7 +7,7 @@ import { h } from "../../../web/page/ui/elements.js";
 import { draw, mount } from "../../../web/page/ui/render.js";
 import { box, feedbackArea, heading, hint } from "../../../web/page/ui/widgets.js";
 import { GUIDE } from "../state/context.js";
-import { accountMenu } from "./account.js";
+import { account, accountMenu, lapseNotice } from "./account.js";
 import { brandLinks, logo } from "./brand.js";
 import { sprite } from "./icons.js";
 
@@ -21,14 +21,14 @@ export const pageFeedback = new Feedback();
 /** @type {Store<{view?: () => View, announcement?: string}>} the lobby and the call are not screens */
 const current = new Store({});
 
-/** @param {import("../state/account.js").Account} account */
-export function mountShell(account) {
+export function mountShell() {
   mount(document.body, () => {
     const { session } = account.state, brand = session?.brand ?? {};
     return [
       // The lobby and the call stand between the header and the footer.
       h("header", { id: "site", connect: (header) => document.body.prepend(header) },
-        box("masthead", logo(brand), accountMenu(account, pageFeedback)),
+        box("masthead", logo(brand), accountMenu(pageFeedback)),
+        lapseNotice(),
         feedbackArea(pageFeedback, { id: "error" })),
       current.state.view?.(),
       h("footer", { id: "site-links", class: "row" }, session && [

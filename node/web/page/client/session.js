@@ -547,6 +547,7 @@ export class Session {
     if (left) this.send(LEAVE);
     this.ended = true;
     this.#prepared?.ws.close();
+    this.opening?.attempt.abort();
     this.stats.stop();
     this.#decoders.stop();
     this.#watchdog?.stop();

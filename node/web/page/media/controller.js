@@ -5,6 +5,7 @@ import { initialState, step } from "../state/model/model.js";
 import { close, listDevices, loadFilter, open, problemOf, settingsOf } from "./capture.js";
 import { backgrounds } from "./effects/backgrounds.js";
 import { platform } from "../browser/platform.js";
+import { idleTime } from "../browser/presence.js";
 import { memory, tabMemory } from "../browser/storage.js";
 
 /** @import { Effect, Event, Failure, InputName, State } from "../state/model/model.js" */
@@ -129,7 +130,8 @@ export class Controller {
     // performance.now() stops while the computer sleeps.
     const before = this.#clock;
     this.#clock = Date.now();
-    const { state, effects } = step(this.state, event, this.state.now + Math.max(0, this.#clock - before));
+    const now = this.state.now + Math.max(0, this.#clock - before);
+    const { state, effects } = step(this.state, event, now, idleTime());
     this.state = state;
     clearTimeout(this.#timer);
     const retryIn = state.connection.retryAt - state.now;

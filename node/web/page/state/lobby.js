@@ -18,6 +18,7 @@ import { t } from "../i18n.js";
  * @property {string} message why the last call has ended, or what keeps the user from joining
  * @property {boolean} failed the message is an error
  * @property {boolean} joining
+ * @property {boolean} overdue the server should have answered the join by now
  * @property {boolean} otherTab another tab of this browser is in the meeting
  * @property {import("./call.js").Devices} devices
  * @property {string} deviceNotice
@@ -31,8 +32,8 @@ import { t } from "../i18n.js";
  * @returns {LobbyState}
  */
 export const initialLobby = (start) => ({
-  ...start, shown: false, missing: "", message: "", failed: false, joining: false, otherTab: false, deviceNotice: "",
-  nodes: [], regions: [],
+  ...start, shown: false, missing: "", message: "", failed: false, joining: false, overdue: false, otherTab: false,
+  deviceNotice: "", nodes: [], regions: [],
 });
 
 /**
@@ -61,6 +62,15 @@ export function submitForm(state) {
   const { fields, editable } = state;
   const missing = editable.find((field) => !fields[field].trim()) ?? "";
   Object.assign(state, { missing, message: missing && t(`${missing}Missing`), failed: true, joining: !missing });
+}
+
+/**
+ * Returns the key of the text that says what a join is waiting for, or "" while it takes its usual time.
+ * @param {Readonly<LobbyState>} state
+ */
+export function delayOf({ joining, overdue, devices: { connection } }) {
+  if (joining && connection.phase === "joining" && connection.failures > 0) return "waitingForServer";
+  return joining && overdue ? "joinUnanswered" : "";
 }
 
 /**

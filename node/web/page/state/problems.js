@@ -29,7 +29,7 @@ const SAMPLE_LIMIT = 5;
 /** More participants are only counted. */
 const NAME_LIMIT = 3;
 const ACT = /(Denied|Busy)$|^(insecure|trackRefused|blurFailed|microphoneSilent|soundBlocked)$/;
-const WAIT = /^(reconnecting|readmitting|poorConnection|cpuLimited|denoiseFailed|mutedAfterAbsence)$/;
+const WAIT = /^(reconnecting|readmitting|poorConnection|cpuLimited|denoiseFailed|mutedAfterAbsence|mutedAfterWait)$/;
 
 /** @returns {Problems} */
 export const initialProblems = () =>

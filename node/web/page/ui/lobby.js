@@ -1,8 +1,8 @@
 // @ts-check
-// The form before the call: name, room, devices and region.
+// The form before the call: a preview and the Join button, followed by the options that few users need.
 import { millis, t } from "../i18n.js";
 import { measureLevel } from "../media/level.js";
-import { chosenRegion, editFields, nearestRegion } from "../state/lobby.js";
+import { chosenRegion, delayOf, editFields, nearestRegion } from "../state/lobby.js";
 import { capital } from "../state/names.js";
 import { lobbyBackgrounds } from "./backgrounds.js";
 import { denoiseCheckbox, deviceSelect, speakerTest, video } from "./devices.js";
@@ -20,8 +20,9 @@ import { box, checkbox, heading, hint, icon, toolButton } from "./widgets.js";
  * @property {number} [nameLimit] in characters
  * @property {boolean} [listens] the user needs no devices
  * @property {Child} [notice] follows the title
- * @property {Child} [waiting] precedes the preview
- * @property {Child} [extra] follows the Join button
+ * @property {Child} [waiting] replaces the fields and the Join button
+ * @property {Child} [terms] follows the Join button
+ * @property {Child} [extra] comes last
  * @property {string} [home] the URL of a start page
  */
 
@@ -38,23 +39,23 @@ const METER_DECAY = 0.8;
 export function lobbyView(lobby, partsView) {
   if (!lobby.state.shown) return h("main", { id: "lobby", hidden: true });
   const parts = partsView?.() ?? {};
-  const { message, failed, otherTab, joining, devices: { connection, companion } } = lobby.state;
-  const waitsForServer = connection.phase === "joining" && connection.failures > 0;
+  const { message, failed, otherTab, devices: { companion } } = lobby.state;
+  const waiting = Boolean(parts.waiting), listens = Boolean(parts.listens);
   return h("main", { id: "lobby" },
     h("header", { class: "brand" }, icon("knot"), h("p", { class: "wordmark" }, "maille"), h("p", {}, t("tagline"))),
-    h("form", { id: "join", novalidate: true, onsubmit: (event) => submit(lobby, event) },
-      heading("h1", parts.title ?? t("joinTitle"), { id: "join-title", dir: "auto" }),
-      parts.notice,
-      h("p", { id: "problem", class: ["alert", !failed && "calm"], role: "alert", hidden: !message }, message),
-      h("p", { id: "other-tab", class: "alert calm", role: "status", hidden: !otherTab || companion }, t("otherTab")),
-      identityFields(lobby, parts.nameLimit ?? NAME_LIMIT),
-      parts.waiting,
-      companionChoice(lobby),
-      setup(lobby, Boolean(parts.listens)),
-      h("button", { id: "go", class: "primary", type: "submit", disabled: joining },
-        t(!joining ? "join" : waitsForServer ? "waitingForServer" : "joining")),
-      h("div", { id: "join-extra" }, parts.extra),
-      regionChoice(lobby)),
+    h("form", { id: "join", class: [listens && "listens"], novalidate: true, onsubmit: (event) => submit(lobby, event) },
+      box("join-head",
+        heading("h1", parts.title ?? t("joinTitle"), { id: "join-title", dir: "auto" }),
+        parts.notice,
+        h("p", { id: "problem", class: ["alert", !failed && "calm"], role: "alert", hidden: !message }, message),
+        h("p", { id: "other-tab", class: "alert calm", role: "status", hidden: !otherTab || companion }, t("otherTab")),
+        parts.waiting),
+      preview(lobby, listens),
+      identityFields(lobby, parts.nameLimit ?? NAME_LIMIT, waiting),
+      joinButton(lobby, waiting),
+      box("join-terms", !waiting && parts.terms, companionChoice(lobby)),
+      h("div", { id: "join-options" }, !listens && deviceOptions(lobby), regionChoice(lobby)),
+      h("div", { id: "join-extra", hidden: waiting }, parts.extra)),
     parts.home && h("a", { id: "home-link", href: parts.home }, t("homeLink")),
     h("p", { class: "hint translation" }, t("translationNote")));
 }
@@ -76,9 +77,24 @@ function submit(lobby, event) {
 
 /**
  * @param {Lobby} lobby
- * @param {number} nameLimit
+ * @param {boolean} hidden
  */
-function identityFields(lobby, nameLimit) {
+function joinButton(lobby, hidden) {
+  const { joining } = lobby.state, delay = hidden ? "" : delayOf(lobby.state);
+  return h("div", { class: "join-action", hidden, "data-focus-fallback": "go" },
+    h("p", { id: "join-delay", class: "alert calm", role: "status" }, delay && t(delay)),
+    // The attribute "disabled" would drop the keyboard focus.
+    h("button", { id: "go", class: "primary", type: "submit", "aria-disabled": joining || null },
+      t(joining ? "joining" : "join")),
+    delay && h("button", { id: "cancel-join", type: "button", onclick: () => lobby.cancel() }, t("cancel")));
+}
+
+/**
+ * @param {Lobby} lobby
+ * @param {number} nameLimit
+ * @param {boolean} hidden
+ */
+function identityFields(lobby, nameLimit, hidden) {
   const { fields, editable, missing } = lobby.state, fixedRoom = !editable.includes("room");
   /** @type {(name: keyof Fields, props: Props) => Child} */
   const field = (name, props) => [
@@ -90,7 +106,7 @@ function identityFields(lobby, nameLimit) {
     }),
   ];
   const literal = { autocomplete: "off", spellcheck: "false" };
-  return box("who-part",
+  return h("div", { class: "who-part", hidden },
     field("name", {
       dir: "auto", autocomplete: "name", maxlength: nameLimit, required: true, readonly: !editable.includes("name"),
     }),
@@ -108,11 +124,11 @@ const companionChoice = (lobby) => box("companion-part",
   hint(t("companionHint"), { id: "companion-hint" }));
 
 /**
- * The preview: the camera, the microphone's level, and the choice of devices.
+ * The camera's video and the microphone's level, with their switches.
  * @param {Lobby} lobby
  * @param {boolean} hidden
  */
-function setup(lobby, hidden) {
+function preview(lobby, hidden) {
   const { controller, state: { devices, deviceNotice } } = lobby, { inputs, tracks: { microphone, camera } } = devices;
   const blurLoads = inputs.camera.filtered && inputs.camera.opening;
   const problems = [...new Set(DEVICES.map((input) => inputs[input].problem))].filter(Boolean).map((key) => t(key));
@@ -130,8 +146,8 @@ function setup(lobby, hidden) {
       },
     });
   };
-  return h("fieldset", { id: "setup", hidden, oninput: () => lobby.set({ deviceNotice: "" }) },
-    h("legend", {}, t("devices")),
+  return h("fieldset", { id: "setup", hidden },
+    h("legend", { class: "quiet" }, t("devices")),
     box("look",
       video(camera, { id: "mirror", "aria-label": t("previewPicture"), hidden: !camera }),
       h("p", { id: "preview-off", hidden: Boolean(camera) },
@@ -140,19 +156,25 @@ function setup(lobby, hidden) {
         id: "preview-start", type: "button", onclick: allow, "data-focus-fallback": "with-microphone",
         hidden: !DEVICES.some((input) => inputs[input].wanted && !inputs[input].mayPrompt),
       }, t("previewStart"))),
-    box("switches", DEVICES.map(toggle)),
-    hint([...problems, deviceNotice].join(" ").trim(), { id: "preview-problem", role: "status" }),
+    box("switches", DEVICES.map(toggle), levelMeter(microphone)),
+    hint([...problems, deviceNotice].join(" ").trim(), { id: "preview-problem", role: "status" }));
+}
+
+/** @param {Lobby} lobby */
+function deviceOptions(lobby) {
+  const { controller, state: { devices } } = lobby;
+  return h("div", { oninput: () => lobby.set({ deviceNotice: "" }) },
     lobbyBackgrounds(devices, controller),
-    !devices.companion && !devices.unprocessed && denoiseCheckbox("with-denoise", devices, controller),
-    levelMeter(microphone),
     h("details", {},
-      h("summary", {}, t("chooseDevices")),
+      h("summary", { id: "devices-choose" }, t("chooseDevices")),
       deviceSelect("camera-choice", "camera", devices, controller),
       !devices.companion && [
         deviceSelect("microphone-choice", "microphone", devices, controller),
         deviceSelect("speaker-choice", "speaker", devices, controller),
         speakerTest("chime", controller),
-        box("processing-part", unprocessedCheckbox("with-unprocessed", devices, controller)),
+        box("processing-part",
+          !devices.unprocessed && denoiseCheckbox("with-denoise", devices, controller),
+          unprocessedCheckbox("with-unprocessed", devices, controller)),
       ]));
 }
 
@@ -173,10 +195,11 @@ function levelMeter(track) {
 function regionChoice(lobby) {
   const { regions } = lobby.state, chosen = chosenRegion(lobby.state);
   const nearest = regions.every(({ rtt }) => rtt !== null) ? nearestRegion(lobby.state) : undefined;
-  return h("fieldset", { id: "regions", hidden: regions.length < 2, "aria-describedby": "region-hint" },
-    h("legend", {}, t("region")),
+  const group = { role: "radiogroup", "aria-labelledby": "regions-open", "aria-describedby": "region-hint" };
+  return h("details", { id: "regions", hidden: regions.length < 2 },
+    h("summary", { id: "regions-open" }, t("region")),
     hint(t("regionHint"), { id: "region-hint" }),
-    h("div", { id: "region-list", class: "choices" }, regions.map((entry, i) => {
+    h("div", { id: "region-list", class: "choices", ...group }, regions.map((entry, i) => {
       const { region, rtt } = entry;
       const distance = rtt === null ? t("measuring") : Number.isNaN(rtt) ? t("away") : millis(rtt);
       // A click on the region that is already checked makes it the user's choice too, but is no change.

@@ -34,6 +34,8 @@ import { applyToInputs, closedInput, INPUTS, reconcileInputs, turnOff } from "./
 
 /** In ms. A user who was cut off for this long may have walked away, or started another conversation. */
 export const ABSENCE_TIMEOUT = 60_000;
+/** In ms. A join that has hung or waited starts to send only if the user's last input is more recent than this. */
+export const IDLE_TIMEOUT = 30_000;
 
 /**
  * @param {{microphone: boolean, camera: boolean}} wanted
@@ -53,9 +55,10 @@ export function initialState(wanted, chosen) {
  * @param {State} before
  * @param {Event} event
  * @param {number} now
+ * @param {number} [idle] the time since the user's last input, in ms
  * @returns {{state: State, effects: Effect[]}}
  */
-export function step(before, event, now) {
+export function step(before, event, now, idle = 0) {
   const state = structuredClone(before);
   /** @type {Effect[]} */
   const effects = [];
@@ -63,6 +66,9 @@ export function step(before, event, now) {
   state.now = now;
   muteIfAbsent(state);
   applyToConnection(state, event, effects);
+  if (idle >= IDLE_TIMEOUT && [before, state].some(({ connection }) => connection.phase === "joining")) {
+    for (const name of INPUTS) turnOff(state.inputs[name], "mutedAfterWait");
+  }
   applyToInputs(state, event, effects);
   reconcileConnection(state, effects);
   reconcileInputs(state, effects);
@@ -71,7 +77,7 @@ export function step(before, event, now) {
 
 /** @param {State} state */
 function muteIfAbsent({ now, connection, inputs }) {
-  if (connection.phase !== "reconnecting" && connection.phase !== "joining") return;
+  if (connection.phase !== "reconnecting") return;
   for (const input of INPUTS.map((name) => inputs[name])) {
     if (input.wanted && now - Math.max(connection.lostAt, input.wantedAt) >= ABSENCE_TIMEOUT) turnOff(input, "mutedAfterAbsence");
   }

@@ -48,7 +48,7 @@ export function header(call) {
       h("a", { class: "skip", href: "#microphone", onclick: skip }, t("skip")),
       heading("h1", state.meeting.title, { id: "meeting-name", dir: "auto" }),
       notices(state.notices),
-      connection(state.room),
+      connection(state.room, Boolean(call.demo)),
       h("div", { class: "indicators" }, indicators.map(indicator)),
       pager(call),
       toolButton("invite", t("copy"),
@@ -66,10 +66,13 @@ const notices = ({ queue, spoken }) =>
     h("p", { key: notice.id, class: [spoken.includes(notice) && "quiet", notice.important && "important"] },
       `${notice.text} `)));
 
-/** @param {CallState["room"]} room */
-function connection({ self, participants, quality, recovering, connection: { rtt } }) {
+/**
+ * @param {CallState["room"]} room
+ * @param {boolean} demo names the node. Other users find it in the network panel.
+ */
+function connection({ self, participants, quality, recovering, connection: { rtt } }, demo) {
   const speakers = [...participants.values()].filter(({ speaking }) => speaking).slice(0, SPEAKER_LIMIT);
-  const place = recovering ? "" : placeOf(self), names = speakers.map(({ name }) => name).join(", ");
+  const place = recovering || !demo ? "" : placeOf(self), names = speakers.map(({ name }) => name).join(", ");
   return h("p", { class: "link" },
     h("span", { id: "speaking" }, names && t("speaks", { names })),
     qualityBars(recovering ? "" : quality, "place-bars"),

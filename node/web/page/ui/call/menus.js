@@ -64,6 +64,15 @@ export const buttonMenu = (id, label, ...buttons) => menu(id, label, {
 }, buttons);
 
 /**
+ * Buttons of a buttonMenu under a heading. It is invisible while all of them are hidden.
+ * @param {string} id
+ * @param {string} title
+ * @param {Child[]} buttons
+ */
+export const menuGroup = (id, title, ...buttons) =>
+  h("div", { class: "menu-group", role: "group", "aria-labelledby": id }, h("h2", { id }, title), buttons);
+
+/**
  * The menus beside the microphone and camera buttons.
  * @param {Call} call
  */

@@ -77,7 +77,7 @@ export function tileView(call, tile, place) {
 }
 
 /**
- * @param {Call} call only for the handlers, because this is a memo
+ * @param {Call} call only for the handlers and what never changes, because this is a memo
  * @param {ReturnType<typeof lookOf>} look
  */
 function tileElement(call, look) {
@@ -114,7 +114,8 @@ function tileElement(call, look) {
     icon("mic-off", { class: "mic" }), " ",
     h("span", { class: "who", dir: "auto" }, name), " ",
     h("span", { class: "mark" }, marks.filter(Boolean).join(" · ")), " ",
-    h("span", { class: "where" }, placeOf(participant)), " ",
+    // A node's region would be taken for the participant's whereabouts.
+    call.demo && [h("span", { class: "where" }, placeOf(participant)), " "],
     qualityBars(quality),
     h("span", { class: "quiet state" }, facts)),
   iconButton("pin", t("pin", { name }), {

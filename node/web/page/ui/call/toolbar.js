@@ -17,7 +17,7 @@ import { chatToggle } from "./chat.js";
 import { companionToggle } from "./companion.js";
 import { codeToggle } from "./encryption.js";
 import { canFloat } from "./floating.js";
-import { buttonMenu, openSettings } from "./menus.js";
+import { buttonMenu, menuGroup, openSettings } from "./menus.js";
 import { networkToggle } from "./network.js";
 import { peopleToggle } from "./people.js";
 import { shortcutOf } from "./shortcuts.js";
@@ -40,6 +40,9 @@ const INPUT_BUTTONS = {
   screen: { on: ["screen-off", "stopScreen"], off: ["screen", "startScreen"] },
 };
 
+/** @param {View} control */
+const idOf = ({ props }) => props.id ?? "";
+
 /**
  * @param {string[]} available the IDs of the controls that are not hidden
  * @returns {string[]} the IDs of those that stay in a phone's toolbar
@@ -52,13 +55,11 @@ export const compactSeats = (available) =>
  * @param {CallParts} parts
  */
 export function toolbar(call, parts) {
-  const controls = movableControls(call, parts), idOf = (/** @type {View} */ { props }) => props.id ?? "";
+  const controls = movableControls(call, parts);
   const seats = call.state.window.compact ? compactSeats(controls.filter(({ props }) => !props.hidden).map(idOf))
     : controls.map(idOf);
   const seated = seats.flatMap((id) => controls.filter((control) => idOf(control) === id));
-  // The devices' options come last, because they are used least.
-  const moved = controls.filter((control) => !seated.includes(control))
-    .sort((a, b) => Number(idOf(a).endsWith("-options")) - Number(idOf(b).endsWith("-options")));
+  const moved = controls.filter((control) => !seated.includes(control));
   return [
     h("section", { class: "tools", "aria-label": t("tools"), "data-focus-fallback": "more" }, [
       ...seated,
@@ -66,7 +67,7 @@ export function toolbar(call, parts) {
       toolButton("leave", t("leave"), { id: "leave", class: "danger", onclick: () => call.requestLeave() }),
     ].map(withTooltip)),
     memo("react-menu", [], () => reactionMenu(call)),
-    buttonMenu("more-menu", t("more"), moved, moreButtons(call, parts)),
+    buttonMenu("more-menu", t("more"), moreButtons(call, parts, moved)),
   ];
 }
 
@@ -114,28 +115,37 @@ function movableControls(call, parts) {
 /**
  * @param {Call} call
  * @param {CallParts} parts
+ * @param {View[]} moved the controls that have no room in the toolbar
  */
-function moreButtons(call, parts) {
+function moreButtons(call, parts, moved) {
   const { view, lowBandwidth, selfViewHidden } = call.state.preferences, speaker = view === "speaker";
+  const subtitles = moved.filter((control) => idOf(control) === "subtitles-toggle");
+  const options = moved.filter((control) => idOf(control).endsWith("-options"));
   return [
-    toolButton(speaker ? "grid" : "speaker", t(speaker ? "showGrid" : "showSpeaker"), {
-      id: "view", onclick: () => call.update(toggleView),
-    }),
-    toolButton(selfViewHidden ? "eye" : "eye-off", t(selfViewHidden ? "selfViewShow" : "selfViewHide"), {
-      id: "self-view", hidden: onlyListens(call.state.room.self), onclick: () => call.update(toggleSelfView),
-    }),
-    toolButton("network", t(lowBandwidth ? "lowBandwidthStop" : "lowBandwidthStart"), {
-      id: "low-bandwidth", hidden: isCompanion(call.state), onclick: () => call.update(saveBandwidth, !lowBandwidth),
-    }),
-    companionToggle(call),
-    toolButton("floating", t("floating"), {
-      id: "floating", hidden: !canFloat(), onclick: () => call.attempt(() => call.floating.toggle()),
-    }),
-    h("div", { id: "more-extra" }, parts.more),
-    codeToggle(call),
-    transcriptToggle(call),
-    networkToggle(call),
-    toolButton("devices", t("openDevices"), { id: "devices-open", onclick: openSettings }),
+    menuGroup("more-meeting", t("moreMeeting"),
+      moved.filter((control) => !subtitles.includes(control) && !options.includes(control)),
+      h("div", { id: "more-extra" }, parts.more),
+      codeToggle(call),
+      transcriptToggle(call)),
+    menuGroup("more-view", t("moreView"),
+      subtitles,
+      toolButton(speaker ? "grid" : "speaker", t(speaker ? "showGrid" : "showSpeaker"), {
+        id: "view", onclick: () => call.update(toggleView),
+      }),
+      toolButton(selfViewHidden ? "eye" : "eye-off", t(selfViewHidden ? "selfViewShow" : "selfViewHide"), {
+        id: "self-view", hidden: onlyListens(call.state.room.self), onclick: () => call.update(toggleSelfView),
+      }),
+      toolButton("floating", t("floating"), {
+        id: "floating", hidden: !canFloat(), onclick: () => call.attempt(() => call.floating.toggle()),
+      })),
+    menuGroup("more-devices", t("moreDevices"),
+      options,
+      companionToggle(call),
+      toolButton("network", t(lowBandwidth ? "lowBandwidthStop" : "lowBandwidthStart"), {
+        id: "low-bandwidth", hidden: isCompanion(call.state), onclick: () => call.update(saveBandwidth, !lowBandwidth),
+      }),
+      networkToggle(call),
+      toolButton("devices", t("openDevices"), { id: "devices-open", onclick: openSettings })),
   ];
 }
 
