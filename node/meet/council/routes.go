@@ -5,17 +5,22 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
+
+	"google.golang.org/protobuf/proto"
 
 	"maille/node/meet/council/procedure"
 	"maille/node/meet/credentials"
-	"maille/node/meet/names"
 	"maille/node/meet/webapi"
 	meetpb "maille/proto/meet"
 )
 
 var errTooMany = webapi.Fail(http.StatusBadRequest, "too_many_members",
 	fmt.Sprintf("a list can have %d members", memberLimit))
+
+var errChanged = webapi.Fail(http.StatusConflict, "council_changed",
+	"someone else has changed this since it was read; read it again")
 
 // explain turns the refusal of an edit into that of a request.
 func explain(err error) error {
@@ -36,40 +41,6 @@ func (s *Service) mayStore(c *webapi.Call) error {
 		return webapi.ErrRestricted
 	}
 	return s.api.Limits.Write(c)
-}
-
-// saveMembers replaces the list with a pasted one. It saves nothing if a line is not accepted.
-func (s *Service) saveMembers(c *webapi.Call) (any, error) {
-	var q struct{ List *string }
-	if err := c.Decode(&q); err != nil || q.List == nil {
-		return nil, cmp.Or(err, webapi.Invalid("list must be the text of the list, or empty to delete it"))
-	}
-	list, fits := webapi.ReadNames(*q.List, memberLimit)
-	if !fits {
-		return nil, errTooMany
-	}
-	out := map[string]any{
-		"saved": len(list.Problems) == 0, "problems": append([]names.Problem{}, list.Problems...),
-		"unused": append([]string{}, list.Unused...),
-	}
-	if len(list.Problems) > 0 {
-		c.Setting = "refused"
-		return out, nil
-	}
-	if err := s.mayStore(c); err != nil {
-		return nil, err
-	}
-	for i, e := range list.Entries {
-		if e.Name == "" { // a name is published, but an address is not
-			name := cmp.Or(s.users.Get(s.users.Holder(e.Address)).GetName(), names.FromAddress(e.Address))
-			list.Entries[i].Name = webapi.Truncate(name, webapi.NameLimit)
-		}
-	}
-	c.Setting = fmt.Sprint(len(list.Entries))
-	return out, s.change(c.Ctx, c.Meeting.Id, func(council *meetpb.Council) error {
-		procedure.SetMembers(council, list.Entries)
-		return nil
-	})
 }
 
 // RulesView is the rules in the API. Its names are those of the enums, in lower case.
@@ -119,15 +90,20 @@ func (v RulesView) parse() (*meetpb.Rules, error) {
 	}, nil
 }
 
-// saveRules changes the rules that the request names. A vote that is open keeps its own.
+// saveRules changes the rules that the request names, if they still have the values under "seen". A vote that is open
+// keeps its own.
 func (s *Service) saveRules(c *webapi.Call) (any, error) {
 	if err := s.mayStore(c); err != nil {
 		return nil, err
 	}
 	return nil, s.change(c.Ctx, c.Meeting.Id, func(council *meetpb.Council) error {
-		v := ViewOf(council.Rules)
-		if err := c.Decode(&v); err != nil {
+		stored := ViewOf(council.Rules)
+		v, q := stored, struct{ Seen RulesView }{stored}
+		if err := cmp.Or(c.Decode(&v), c.Decode(&q)); err != nil {
 			return err
+		}
+		if q.Seen != stored && v != stored { // a retry changes nothing
+			return errChanged
 		}
 		rules, err := v.parse()
 		if err != nil {
@@ -138,16 +114,45 @@ func (s *Service) saveRules(c *webapi.Call) (any, error) {
 	})
 }
 
+// noteFields is what the chair can say about a member. A field that is nil is not meant.
+type noteFields struct {
+	Participant *string
+	InRoom      *bool `json:"in_room"`
+	Holder      *uint32
+}
+
+type noteRequest struct {
+	Member uint32
+	noteFields
+	// Seen has the values that the note replaces.
+	Seen noteFields
+}
+
+// replacesUnseen reports whether a note would replace a value that is neither the one that was seen, nor its own.
+func replacesUnseen(council *meetpb.Council, present []procedure.Participant, notes []noteRequest) bool {
+	shown := proto.CloneOf(council)
+	procedure.EndProxies(shown, present)
+	places := make(map[uint32]procedure.Place)
+	for _, place := range procedure.Attend(shown, present, nil).Places {
+		places[place.Id] = place
+	}
+	return slices.ContainsFunc(notes, func(n noteRequest) bool {
+		place := places[n.Member]
+		// A match with someone who has left is not shown, and does not hold up another.
+		return place.Matched && isUnseen(string(place.Participant.ID), n.Seen.Participant, n.Participant) ||
+			isUnseen(place.GetInRoom(), n.Seen.InRoom, n.InRoom) || isUnseen(place.GetHolder(), n.Seen.Holder, n.Holder)
+	})
+}
+
+func isUnseen[T comparable](stored T, seen, wanted *T) bool {
+	return seen != nil && wanted != nil && stored != *seen && stored != *wanted
+}
+
 // saveNotes records proxies, matches, and who is in the room. With "clear", it first forgets the earlier ones.
 func (s *Service) saveNotes(c *webapi.Call) (any, error) {
 	var q struct {
 		Clear bool
-		Notes []struct {
-			Member      uint32
-			Participant *string
-			InRoom      *bool `json:"in_room"`
-			Holder      *uint32
-		}
+		Notes []noteRequest
 	}
 	if err := c.Decode(&q); err != nil || len(q.Notes) > memberLimit {
 		return nil, cmp.Or[error](err, errTooMany)
@@ -170,6 +175,9 @@ func (s *Service) saveNotes(c *webapi.Call) (any, error) {
 	return nil, s.change(c.Ctx, c.Meeting.Id, func(council *meetpb.Council) error {
 		if len(council.Members) == 0 {
 			return errNoMembers
+		}
+		if replacesUnseen(council, present, q.Notes) {
+			return errChanged
 		}
 		if q.Clear {
 			procedure.EndSitting(council)

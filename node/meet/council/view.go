@@ -14,6 +14,8 @@ import (
 type view struct {
 	Rules   RulesView    `json:"rules"`
 	Members []memberView `json:"members"`
+	// ListVersion is only for hosts, who can replace the list.
+	ListVersion string `json:"list_version,omitempty"`
 	// Others are the participants who are no members.
 	Others     []ParticipantView    `json:"others"`
 	Attendance procedure.Attendance `json:"attendance"`
@@ -59,6 +61,9 @@ func (s *Service) show(c *webapi.Call) (any, error) {
 	}
 	council := s.Of(c.Meeting.Id)
 	v := view{Rules: ViewOf(council.Rules), Members: []memberView{}, Others: []ParticipantView{}}
+	if c.Role() == rights.Host {
+		v.ListVersion = listVersion(council)
+	}
 	if len(council.Members) == 0 {
 		return v, nil
 	}

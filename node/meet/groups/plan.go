@@ -19,6 +19,8 @@ type layout struct {
 		// List has the members of a plan as they were pasted. It replaces Members.
 		List string
 	}
+	// Answers settles the doubtful lines of the lists; see names.Hints.
+	Answers   map[string]bool
 	MayReturn bool `json:"may_return"`
 	Choose    bool
 	Minutes   uint32
@@ -69,7 +71,7 @@ type planProblem struct {
 func readMembers(q layout) (addresses [][]string, problems []planProblem, _ error) {
 	listed, count := make(map[string]bool), 0
 	for _, g := range q.Groups {
-		list, fits := webapi.ReadNames(g.List, memberLimit-count)
+		list, fits := webapi.ReadNames(g.List, names.Hints{Answers: q.Answers}, memberLimit-count)
 		own := g.Members
 		if g.List != "" {
 			own = nil

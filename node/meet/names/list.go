@@ -35,14 +35,26 @@ type Problem struct {
 	Line   int    `json:"line"`
 	Text   string `json:"text"`
 	Reason Reason `json:"reason"`
+	// Doubt makes the problem a question, which Hints.Answers settles. Its Reason is Unreadable, because the page of
+	// v1.4.0 fails on a reason that it does not know.
+	Doubt Doubt `json:"doubt,omitempty"`
 }
 
-// List is what Read has found. Every line but a table's headings and the empty ones is in Entries or in Problems.
+// List is what Read has found. Whatever is in none of its fields is a table's headings, an office beside a name, a
+// second mention of a person, or has no letter.
 type List struct {
 	Entries  []Entry
 	Problems []Problem
-	// Unused has a table's title, and one cell of each column that holds neither names nor addresses.
+	// Unused has the lines that name nobody, and one cell of each column that holds neither names nor addresses.
 	Unused []string
+}
+
+// Hints is what the user has already said about a list.
+type Hints struct {
+	// Answers says whether a doubtful part belongs in the list, by the Text of its Problem.
+	Answers map[string]bool
+	// Known has names that are beyond doubt, such as those of the list that this one replaces.
+	Known map[string]bool
 }
 
 const (
@@ -50,156 +62,111 @@ const (
 	addressLimit = 254
 	// quotationLimit is enough of a line to find it, in characters.
 	quotationLimit = 120
+	// linesPerEntry allows for a section or a bullet alone beside each person.
+	linesPerEntry = 2
+	// strayLimit allows for the further lines that name nobody, such as the text of an e-mail.
+	strayLimit = 100
 )
 
 var (
 	addressPattern = regexp.MustCompile(
 		`(?i)(?:mailto:)?([\pL\pN_][\pL\pN_.+'’%&=-]*@[\pL\pN-]+(?:\.[\pL\pN-]+)+)`)
-	// bullet is what a word processor or an agenda puts before a name.
-	bullet = regexp.MustCompile(`^\s*(?:[-–—•·*▪◦]+|\d{1,4}[.)°]?\s)\s*`)
-	// quotedCell is a cell whose quotes are still open at the end of its line.
-	quotedCell = regexp.MustCompile(`(?:^|[\t;,])"[^"]*$`)
 	// conjunction joins the last two names of a sentence.
 	conjunction = regexp.MustCompile(`\s(?:et|and|und|&)\s`)
 	brackets    = regexp.MustCompile(`<\s*>|\(\s*\)|\[\s*\]`)
-	lineBreak   = strings.NewReplacer("\r\n", "\n", "\r", "\n", "\v", "\n", "\u2028", "\n", "\ufeff", "", "\u200b", "")
+	// dash separates a name from an office.
+	dash = regexp.MustCompile(`\s[-–—]\s|:\s`)
 )
 
-// Read accepts the recipients of a mail program, the rows of a spreadsheet or a CSV file, and names alone. clean
-// prepares a name for display, and nameLimit is its greatest length in characters. Read gives up and returns false if
-// the entries and the problems exceed limit.
-func Read(text string, clean func(string) string, nameLimit, limit int) (List, bool) {
-	lines := joinBrokenLines(strings.Split(lineBreak.Replace(text), "\n"))
-	if len(slices.DeleteFunc(slices.Clone(lines), isBlank)) > linesPerEntry*limit+titleLimit+1 {
+// Read accepts the recipients or the headers of an e-mail, the rows of a spreadsheet or a CSV file, and names alone. It
+// leaves out what certainly names nobody, such as a total, and makes a Problem of what may not. clean prepares a name
+// for display, and nameLimit is its greatest length in characters. Read gives up and returns false if the list has more
+// than limit people. Its cost is linear in the length of the text.
+func Read(text string, hints Hints, clean func(string) string, nameLimit, limit int) (List, bool) {
+	r := reader{Hints: hints, clean: clean, nameLimit: nameLimit, limit: limit}
+	lines := strings.Split(plainText.Replace(text), "\n")
+	blank := make([]bool, len(lines))
+	for i, line := range lines {
+		blank[i] = isBlank(line)
+	}
+	of := readHeaders(lines)
+	joinBrokenLines(lines, of)
+	if len(slices.DeleteFunc(slices.Clone(lines), isBlank)) > r.candidateLimit() {
 		return List{}, false
 	}
-	r := reader{clean: clean, nameLimit: nameLimit, limit: limit, addresses: make(map[string]bool)}
-	if t, ok := tableOf(lines); ok {
-		t.read(&r)
-		return r.List, !r.exceeded()
+	if r.gather(lines, of); r.exceeded() {
+		return List{}, false
 	}
-	for i, line := range lines {
-		if !isBlank(line) {
-			r.readLine(i+1, bullet.ReplaceAllString(line, ""))
-		}
+	for i, c := range r.candidates {
+		r.candidates[i].afterBlank = i > 0 && r.candidates[i-1].Line < c.Line && blank[c.Line-2]
 	}
-	return r.List, !r.exceeded()
-}
-
-// linesPerEntry allows for lines that name nobody, such as a bullet alone.
-const linesPerEntry = 2
-
-func isBlank(line string) bool { return strings.Trim(line, " \u00a0\t;,\"") == "" }
-
-// brokenLineLimit exceeds the lines of a postal address in one cell.
-const brokenLineLimit = 8
-
-// joinBrokenLines joins a quoted cell that has line breaks, and an address that a mail program has wrapped away
-// from its name. The lines that it has taken are left empty, so that the others keep their numbers.
-func joinBrokenLines(lines []string) []string {
-	isOpen := func(line string) bool { return strings.Count(line, `"`)%2 == 1 }
-	join := func(first, last int) {
-		lines[first] = strings.Join(lines[first:last+1], " ")
-		clear(lines[first+1 : last+1])
-	}
-	for i := range lines {
-		following := lines[i+1 : min(i+brokenLineLimit, len(lines))]
-		if n := slices.IndexFunc(following, isOpen); n >= 0 && isOpen(lines[i]) && quotedCell.MatchString(lines[i]) {
-			join(i, i+1+n)
-		}
-	}
-	isWrapped := func(i int) bool {
-		last, _ := utf8.DecodeLastRuneInString(strings.TrimSpace(lines[i]))
-		lastPart := lines[i][strings.LastIndexAny(lines[i], ";,")+1:]
-		endsWithName := (unicode.IsLetter(last) || last == '"') && !strings.Contains(lastPart, "@")
-		return endsWithName && i+1 < len(lines) && strings.HasPrefix(strings.TrimSpace(lines[i+1]), "<")
-	}
-	first := 0
-	for i := range lines {
-		if !isWrapped(i) {
-			join(first, i)
-			first = i + 1
-		}
-	}
-	return lines
+	judge(r.candidates, r.Known)
+	judgeMail(r.candidates, of, r.Known)
+	fits := r.settle()
+	return r.List, fits
 }
 
 type reader struct {
 	List
+	Hints
 	clean            func(string) string
 	nameLimit, limit int
-	// These find duplicates. Two addresses tell namesakes apart.
-	addresses           map[string]bool
-	all, withoutAddress Set
+	candidates       []candidate
+	// unusedColumns follow the unused lines.
+	unusedColumns []string
 }
 
-func (r *reader) exceeded() bool { return len(r.Entries)+len(r.Problems) > r.limit }
+func (r *reader) candidateLimit() int { return linesPerEntry*r.limit + strayLimit }
 
-// readLine reads people who are separated by semicolons, or by commas.
-func (r *reader) readLine(number int, line string) {
-	parts := split(line, ';')
-	for _, part := range parts {
-		if r.exceeded() {
-			return
-		}
-		people, certain := splitAtCommas(part)
-		if !certain && (len(parts) == 1 || strings.Contains(part, "@")) {
-			r.refuse(Entry{Line: number, Text: part}, Ambiguous)
-			continue
-		}
-		for _, person := range people {
-			if strings.TrimSpace(person) != "" && !r.exceeded() {
-				r.add(Entry{Line: number, Text: person}, addressPattern.ReplaceAllString(person, ""), person)
-			}
-		}
-	}
-}
+func (r *reader) exceeded() bool { return len(r.candidates) > r.candidateLimit() }
 
-// splitAtCommas keeps "Martin, Chloé" together. It is not certain about "Le Gall, Anne Marie", which it also keeps.
-func splitAtCommas(text string) (people []string, certain bool) {
-	pieces := slices.DeleteFunc(split(text, ','), func(p string) bool { return strings.TrimSpace(p) == "" })
-	if !strings.Contains(text, "@") {
-		fullNames := !slices.ContainsFunc(pieces, func(p string) bool { return !isFullName(p) })
-		if fullNames && len(pieces) > 2 {
-			return pieces, true
-		}
-		return []string{text}, len(pieces) < 2 || len(pieces) == 2 && !fullNames
-	}
-	if nameIn(text) == "" && !strings.ContainsAny(text, "<(") { // spaces alone can separate addresses
-		return addressPattern.FindAllString(text, -1), true
-	}
-	var pending []string
-	for i, piece := range pieces {
-		pending = append(pending, piece)
-		// A full name is a person, unless it is the family name in "Le Gall, Anne <anne@example.org>".
-		startsName := i+1 < len(pieces) && (!isFullName(piece) || !isFullName(nameIn(pieces[i+1])))
-		if strings.Contains(piece, "@") || !startsName || len(pending) > 1 {
-			people, pending = append(people, strings.Join(pending, ",")), nil
-		}
-	}
-	last := people[len(people)-1] // a single word after an address is rather an office than a person
-	return people, strings.Contains(last, "@") || isFullName(last)
-}
-
-func nameIn(text string) string { return trim(addressPattern.ReplaceAllString(text, "")) }
-
-func isFullName(text string) bool {
-	return len(slices.DeleteFunc(strings.Fields(text), isTitle)) > 1
-}
-
-// split ignores a separator within double quotes.
-func split(text string, separator rune) (parts []string) {
-	start, quoted := 0, false
-	balanced := strings.Count(text, `"`)%2 == 0
-	for i, r := range text {
+// gather finds the candidates, in the order of their lines.
+func (r *reader) gather(lines []string, of []field) {
+	body := slices.Clone(lines)
+	for i, line := range lines {
 		switch {
-		case r == '"' && balanced:
-			quoted = !quoted
-		case r == separator && !quoted:
-			parts, start = append(parts, text[start:i]), i+1
+		case of[i] == noField:
+			continue
+		case of[i] != otherField:
+			r.readLine(i+1, line)
+		case !isBlank(line):
+			r.collect(candidate{Entry: Entry{Line: i + 1}, nobody: true}, line)
+		}
+		body[i] = ""
+	}
+	if t, ok := tableOf(body); ok {
+		t.read(r)
+	} else {
+		for i, line := range body {
+			r.readLine(i+1, line)
 		}
 	}
-	return append(parts, text[start:])
+	slices.SortStableFunc(r.candidates, func(a, b candidate) int { return cmp.Compare(a.Line, b.Line) })
+}
+
+// collect adds a candidate whose name and address are both in one text.
+func (r *reader) collect(c candidate, text string) {
+	c.Text, c.addresses, c.Name = text, text, plainName(addressPattern.ReplaceAllString(text, ""))
+	if !strings.Contains(text, `"`) {
+		c.Name = withoutOffice(c.Name)
+	}
+	r.candidates = append(r.candidates, c)
+}
+
+func plainName(text string) string {
+	return strings.Join(strings.Fields(trim(strings.ReplaceAll(text, `""`, `"`))), " ")
+}
+
+// withoutOffice returns "Paul Roux" for "Paul Roux – maire" and for "Maire – Paul Roux".
+func withoutOffice(name string) string {
+	switch parts := dash.Split(name, 2); {
+	case len(parts) < 2:
+	case isFullName(parts[0]) && isOffice(parts[1]):
+		return trim(parts[0])
+	case isFullName(parts[1]) && isLabel(parts[0]):
+		return trim(parts[1])
+	}
+	return name
 }
 
 // trim removes the brackets that an address has left, and the punctuation around a name.
@@ -210,42 +177,92 @@ func trim(name string) string {
 	return strings.TrimFunc(name, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`"',:–-`, r) })
 }
 
-// add accepts or refuses one person, whose address is somewhere in addresses.
-func (r *reader) add(e Entry, name, addresses string) {
+// roster finds duplicates. Two addresses tell namesakes apart.
+type roster struct {
+	addresses           map[string]bool
+	all, withoutAddress Set
+}
+
+func (r *roster) has(e Entry) bool {
+	return r.addresses[e.Address] || e.Name != "" && (r.withoutAddress.Has(e.Name) || e.Address == "" && r.all.Has(e.Name))
+}
+
+func (r *roster) add(e Entry) {
+	r.all.Add(e.Name)
+	if e.Address == "" {
+		r.withoutAddress.Add(e.Name)
+		return
+	}
+	if r.addresses == nil {
+		r.addresses = make(map[string]bool)
+	}
+	r.addresses[e.Address] = true
+}
+
+// settle makes an entry, a problem or an unused line of each candidate. It returns false if there are too many people.
+func (r *reader) settle() bool {
+	var certain, accepted roster
+	flaws := make([]Reason, len(r.candidates))
+	people := 0
+	for i := range r.candidates {
+		c := &r.candidates[i]
+		isCertain := !c.nobody && c.doubt == "" && !c.echo
+		if isCertain {
+			if people++; people > r.limit {
+				return false
+			}
+		}
+		if flaws[i] = r.complete(c); isCertain {
+			certain.add(c.Entry)
+		}
+	}
+	for i, c := range r.candidates {
+		belongs, answered := r.Answers[quote(c.Text)]
+		switch {
+		case c.nobody, c.doubt != "" && answered && !belongs:
+			r.Unused = append(r.Unused, quote(c.Text))
+		case c.echo && flaws[i] == "" && (certain.has(c.Entry) || accepted.has(c.Entry)):
+		case c.doubt != "" && !answered:
+			question := c.Problem(Unreadable)
+			question.Doubt = c.doubt
+			r.Problems = append(r.Problems, question)
+		case flaws[i] != "":
+			r.Problems = append(r.Problems, c.Problem(flaws[i]))
+		case accepted.has(c.Entry):
+			r.Problems = append(r.Problems, c.Problem(Duplicate))
+		default:
+			r.Entries = append(r.Entries, c.Entry)
+			accepted.add(c.Entry)
+		}
+	}
+	r.Unused = append(r.Unused, r.unusedColumns...)
+	return len(r.Entries) <= r.limit
+}
+
+// complete gives a candidate its final name and address, and returns what is wrong with them, or "".
+func (r *reader) complete(c *candidate) Reason {
 	var found []string
-	for _, match := range addressPattern.FindAllStringSubmatch(addresses, -1) {
+	for _, match := range addressPattern.FindAllStringSubmatch(c.addresses, -1) {
 		found = append(found, LowerASCII(strings.ReplaceAll(match[1], "’", "'")))
 	}
 	found = slices.Compact(found)
-	e.Name = r.clean(trim(strings.ReplaceAll(name, `""`, `"`)))
+	c.Name = r.clean(c.Name)
 	if len(found) > 0 {
-		e.Address = found[0]
+		c.Address = found[0]
 	}
 	switch {
-	case strings.ContainsRune(e.Text, utf8.RuneError):
-		r.refuse(e, Unreadable)
-	case strings.Contains(e.Name+addressPattern.ReplaceAllString(addresses, ""), "@"), len(e.Address) > addressLimit:
-		r.refuse(e, InvalidAddress)
-	case len(found) > 1, e.Address == "" && conjunction.MatchString(e.Name) && !strings.Contains(e.Text, `"`):
-		r.refuse(e, Ambiguous)
-	case e.Address == "" && !strings.ContainsFunc(e.Name, unicode.IsLetter):
-		r.refuse(e, Unreadable)
-	case utf8.RuneCountInString(e.Name) > r.nameLimit:
-		r.refuse(e, TooLong)
-	case r.addresses[e.Address], r.withoutAddress.Has(e.Name), e.Address == "" && r.all.Has(e.Name):
-		r.refuse(e, Duplicate)
-	default:
-		r.Entries = append(r.Entries, e)
-		r.addresses[e.Address] = e.Address != ""
-		r.all.Add(e.Name)
-		if e.Address == "" {
-			r.withoutAddress.Add(e.Name)
-		}
+	case strings.ContainsRune(c.Text, utf8.RuneError):
+		return Unreadable
+	case strings.Contains(c.Name+addressPattern.ReplaceAllString(c.addresses, ""), "@"), len(c.Address) > addressLimit:
+		return InvalidAddress
+	case c.ambiguous, len(found) > 1, c.Address == "" && conjunction.MatchString(c.Name) && !strings.Contains(c.Text, `"`):
+		return Ambiguous
+	case c.Address == "" && !strings.ContainsFunc(c.Name, unicode.IsLetter):
+		return Unreadable
+	case utf8.RuneCountInString(c.Name) > r.nameLimit:
+		return TooLong
 	}
-}
-
-func (r *reader) refuse(e Entry, why Reason) {
-	r.Problems = append(r.Problems, e.Problem(why))
+	return ""
 }
 
 // Problem returns the entry as one that is not accepted.

@@ -1,6 +1,7 @@
 package names
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,7 +13,7 @@ import (
 )
 
 func read(text string) List {
-	list, _ := Read(text, func(name string) string { return strings.Join(strings.Fields(name), " ") }, 60, 1000)
+	list, _ := Read(text, Hints{}, func(name string) string { return strings.Join(strings.Fields(name), " ") }, 60, 1000)
 	return list
 }
 
@@ -23,7 +24,7 @@ func summary(l List) string {
 		parts = append(parts, strings.TrimSpace(e.Name+" "+e.Address))
 	}
 	for _, p := range l.Problems {
-		parts = append(parts, fmt.Sprintf("%d:%s", p.Line, p.Reason))
+		parts = append(parts, fmt.Sprintf("%d:%s", p.Line, cmp.Or(string(p.Doubt), string(p.Reason))))
 	}
 	for _, cell := range l.Unused {
 		parts = append(parts, "unused "+cell)
@@ -64,7 +65,7 @@ func TestRead(t *testing.T) {
 		},
 		{
 			"a sheet under two titles, with a total", "Conseil\n2027\nNom\tPrénom\nRoux\tPaul\nTotal\t1",
-			"Paul Roux | 5:unreadable | unused Conseil | unused 2027",
+			"Paul Roux | 1:heading | unused 2027 | unused Total 1",
 		},
 		{
 			"a cell with a line break", "Roux\tPaul\t\"Adjoint\naux finances\"\tp@x.fr\nBlanc\tLéa\t\tl@x",
@@ -76,12 +77,13 @@ func TestRead(t *testing.T) {
 		},
 		{"other headings", "Commune\tConseillers\nPau\tPaul Roux", "Paul Roux | unused Pau"},
 		{"CSV with offices", "Paul Roux;Maire\nLéa Blanc;Adjointe", "Paul Roux | Léa Blanc | unused Maire"},
-		{"an office after an address", "Paul Roux <p@x.fr>, Maire", "1:ambiguous"},
+		{"an office after an address", "Paul Roux <p@x.fr>, Maire", "Paul Roux p@x.fr"},
+		{"a word after an address", "Paul Roux <p@x.fr>, Pau", "1:ambiguous"},
 		{"a wrapped address", "Odile Marchand <o@x.fr>; Anne Le Gall\n<a@x.fr>;", both},
 		{"addresses beside other people", "o@x.fr; Paul Roux\na@x.fr; Léa", "o@x.fr | Paul Roux | a@x.fr | Léa"},
 		{"the end of a sentence", "Léa Blanc, Paul Roux, Luc Petit et Anne", "Léa Blanc | Paul Roux | 1:ambiguous"},
 		{"a couple", "M. Martin\nMme Martin\nMadame Martin", "M. Martin | Mme Martin | 3:duplicate"},
-		{"one column with its heading", "Nom\nOdile Marchand\nAnne", "Odile Marchand | Anne"},
+		{"one column with its heading", "Nom\nOdile Marchand\nAnne", "Odile Marchand | Anne | unused Nom"},
 		{"a missing address", "Odile\tMarchand\to@x.fr\nPaul\tRoux\t", "Odile Marchand o@x.fr | Paul Roux"},
 		{"French CSV", "\ufeffNom de l'élu;Prénom de l'élu;Mél\nMarchand;Odile;o@x.fr\n\"Le Gall\";Anne;a@x.fr", both},
 		{"English CSV", "First name,Last name,E-mail\nOdile,Marchand,o@x.fr\nAnne,Le Gall,a@x.fr", both},
@@ -93,8 +95,8 @@ func TestRead(t *testing.T) {
 		{"namesakes", "Paul Roux (Pau)\nPaul Roux (Dax)\nAnne <a@x.fr>\nAnne <b@x.fr>", "Paul Roux (Pau) | " +
 			"Paul Roux (Dax) | Anne a@x.fr | Anne b@x.fr"},
 		{
-			"duplicates", "Chloé Martin\nMARTIN Chloe\nA <a@x.fr>\nB <A@x.fr>",
-			"Chloé Martin | A a@x.fr | 2:duplicate | 4:duplicate",
+			"duplicates", "Chloé Martin\nMARTIN Chloe\nAnn <a@x.fr>\nBob <A@x.fr>",
+			"Chloé Martin | Ann a@x.fr | 2:duplicate | 4:duplicate",
 		},
 		{
 			"faults", "Odile <odile@town>\n???\nChlo\ufffd Martin\nPaul Roux, Anne Petit\n" + strings.Repeat("a", 61),
@@ -123,7 +125,8 @@ func TestNoLineIsDropped(t *testing.T) {
 			}
 			text.WriteString(piece)
 		}
-		l, lines := read(text.String()), joinBrokenLines(strings.Split(text.String(), "\n"))
+		l, lines := read(text.String()), strings.Split(text.String(), "\n")
+		joinBrokenLines(lines, make([]field, len(lines)))
 		isNamed := func(line int) bool {
 			return slices.ContainsFunc(l.Problems, func(p Problem) bool { return p.Line == line })
 		}
@@ -150,7 +153,7 @@ func TestReadGivesUpBeyondItsLimit(t *testing.T) {
 				fmt.Fprintf(&text, "Ann Roux%d%s", i, separator)
 			}
 			cleaned := 0
-			_, fits := Read(text.String(), func(name string) string { cleaned++; return name }, 60, 20)
+			_, fits := Read(text.String(), Hints{}, func(name string) string { cleaned++; return name }, 60, 20)
 			if fits != want || cleaned > 21 {
 				t.Errorf("%d names with %q: fits is %v after %d were read", count, separator, fits, cleaned)
 			}

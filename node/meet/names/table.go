@@ -8,37 +8,88 @@ import (
 
 // table is a list whose lines are one person each, in cells.
 type table struct {
+	all []row
+	// rows are those from which the columns are inferred: neither titles, headings, sections nor totals.
 	rows []row
-	// names has the columns that make up a name, in the order in which it is written.
-	names []int
-	// titles are the rows above the headings.
-	titles []row
+	// headings is the index in all of the first row of headings, or -1.
+	headings int
 }
 
 type row struct {
 	line  int
 	text  string
 	cells []string
+	// filled counts the cells that are not empty.
+	filled int
+}
+
+func rowOf(line int, text string, separator rune) row {
+	r := row{line: line, text: text, cells: split(text, separator)}
+	for _, cell := range r.cells {
+		if trim(cell) != "" {
+			r.filled++
+		}
+	}
+	return r
 }
 
 // The headings of the columns with names, as results of Key.
 var (
-	givenNames = []string{"prenom", "prenoms", "first name", "firstname", "given name", "vorname", "voornaam"}
-	otherNames = []string{
-		"nom", "noms", "de famille nom", "nom prenom", "et nom prenom", "complet nom", "membre", "membres", "elu",
-		"elus", "conseiller", "conseillers", "delegue", "delegues", "titulaire", "titulaires", "participant",
-		"participants", "members", "name", "full name", "display name", "last name", "lastname",
-		"surname", "family name", "member", "nachname", "naam", "achternaam",
+	givenNames = []string{
+		"prenom", "prenoms", "first name", "firstname", "forename", "given name", "vorname", "voornaam", "roepnaam",
+		"voorletters",
+	}
+	// infixes precede a Dutch family name.
+	infixes     = []string{"tussenvoegsel", "tussenvoegsels", "voorvoegsel"}
+	familyNames = []string{
+		"nom", "noms", "de famille nom", "nom prenom", "et nom prenom", "complet nom", "name", "names", "full name",
+		"display name", "last name", "lastname", "surname", "family name", "nachname", "familienname", "name vorname",
+		"naam", "namen", "achternaam",
+	}
+	// memberNames can also be what a cell says about a person.
+	memberNames = []string{
+		"membre", "membres", "elu", "elus", "conseiller", "conseillers", "delegue", "delegues", "titulaire", "titulaires",
+		"participant", "participants", "member", "members", "councillor", "councillors", "mitglied", "mitglieder",
+		"teilnehmer", "lid", "leden", "raadslid", "deelnemer",
 	}
 )
 
 // isHeading also accepts a heading that goes on, such as "Prénom de l'élu" or "Nom d'usage".
 func isHeading(cell string, known []string) bool {
 	words := strings.FieldsFunc(Fold(cell), isSeparator)
-	isMember := func(word string) bool { return word == "usage" || slices.Contains(otherNames, word) }
+	isMember := func(word string) bool { return word == "usage" || slices.Contains(memberNames, word) }
 	isOfMember := len(words) > 2 && slices.Contains(known, words[0]) && slices.ContainsFunc(words[2:], isMember)
 	return slices.Contains(known, Key(cell)) || isOfMember
 }
+
+// nameColumns returns the columns that make up a name, in the order in which it is written, if the row has headings.
+func (r row) nameColumns() (columns []int) {
+	if r.filled < 2 || strings.Contains(r.text, "@") {
+		return nil
+	}
+	cells := r.cells[:min(len(r.cells), columnLimit)]
+	find := func(known []string) bool {
+		i := slices.IndexFunc(cells, func(cell string) bool { return cell != "" && isHeading(cell, known) })
+		if i >= 0 && !slices.Contains(columns, i) {
+			columns = append(columns, i)
+		}
+		return i >= 0
+	}
+	// "Paul Roux, Titulaire" and "Membres, 12" are no headings.
+	isValue := func(cell string) bool {
+		p := phraseOf(cell)
+		return p.words > 0 && (!p.has(term|homonym|filler) || p.proper > 1)
+	}
+	find(givenNames)
+	find(infixes)
+	if !find(familyNames) && (len(columns) > 0 || !slices.ContainsFunc(cells, isValue)) {
+		find(memberNames)
+	}
+	return columns
+}
+
+// headingsLimit is the number of rows above a table's headings.
+const headingsLimit = 10
 
 // tableOf parses pasted lines as a table. If they are not one, it returns false, and a line can list several people.
 func tableOf(lines []string) (table, bool) {
@@ -46,54 +97,30 @@ func tableOf(lines []string) (table, bool) {
 		var t table
 		for i, line := range lines {
 			if !isBlank(line) {
-				t.rows = append(t.rows, row{i + 1, line, split(line, separator)})
+				t.all = append(t.all, rowOf(i+1, line, separator))
 			}
 		}
-		if len(t.rows) == 0 {
-			break
+		t.headings = slices.IndexFunc(t.all[:min(len(t.all), headingsLimit+1)], func(r row) bool {
+			return r.nameColumns() != nil
+		})
+		t.rows = slices.DeleteFunc(slices.Clone(t.all[t.headings+1:]), func(r row) bool { return namesNobody(r.text) })
+		wide := slices.DeleteFunc(slices.Clone(t.rows), func(r row) bool { return r.filled < 2 })
+		if 2*len(wide) > len(t.rows) {
+			t.rows = wide
 		}
-		hasCells := slices.ContainsFunc(t.rows, func(r row) bool { return len(r.cells) > 1 })
-		if (hasCells || separator == ',') && t.readHeadings() {
-			return t, true
-		}
-		if hasCells && t.isRegular(separator) {
-			t.guessNames()
+		if len(wide) > 0 && (t.headings >= 0 || t.isRegular(separator)) {
 			return t, true
 		}
 	}
 	return table{}, false
 }
 
-// titleLimit is the number of rows above a table's headings.
-const titleLimit = 4
-
-// readHeadings takes the columns from the first row, or from a later one if only titles in a single cell precede it.
-func (t *table) readHeadings() bool {
-	isTitle := func(r row) bool {
-		return strings.TrimRight(r.text, "\t;,") == r.cells[0] && !strings.Contains(r.text, "@")
-	}
-	at := max(0, slices.IndexFunc(t.rows, func(r row) bool { return !isTitle(r) }))
-	if at > titleLimit || len(t.rows[at].cells) == 1 {
-		at = 0
-	}
-	for _, known := range [][]string{givenNames, otherNames} {
-		if i := slices.IndexFunc(t.rows[at].cells, func(cell string) bool { return isHeading(cell, known) }); i >= 0 {
-			t.names = append(t.names, i)
-		}
-	}
-	if len(t.names) > 0 {
-		t.titles, t.rows = t.rows[:at], t.rows[at+1:]
-	}
-	return len(t.names) > 0
-}
-
 // isRegular reports whether rows without headings are one person each. Only a spreadsheet writes tabs, whereas a mail
 // program writes the other separators too.
 func (t *table) isRegular(separator rune) bool {
-	filled := func(r row) bool { return len(r.cells) > 1 && trim(r.cells[0]) != "" && trim(r.cells[1]) != "" }
 	if separator == '\t' {
 		return slices.ContainsFunc(t.rows, func(r row) bool {
-			return filled(r) && !bullet.MatchString(r.cells[0]+" ") || len(r.cells) > 2
+			return r.filled > 2 || r.filled == 2 && !isBlank(withoutBullet(r.cells[0]+"\t")) || r.filled == 2 && r.cells[0] == ""
 		})
 	}
 	irregular := func(r row) bool {
@@ -166,36 +193,112 @@ func (t *table) textColumns() (columns []int) {
 	return columns
 }
 
-// guessNames chooses the name columns of a table without a header: the first text column, and also the second if the
-// first has single words.
-func (t *table) guessNames() {
-	t.names = t.textColumns()
-	if len(t.names) > 0 && t.mostly(t.names[0], isFullName) {
-		t.names = t.names[:1]
+// guessNames chooses the name columns of a table without headings: the first text column that can hold names, and also
+// the next if the first has single words.
+func (t *table) guessNames() []int {
+	texts := t.textColumns()
+	columns := slices.DeleteFunc(slices.Clone(texts), func(column int) bool {
+		// A cell that is merged over the rows of a section leaves most of its column empty.
+		return 2*len(t.values(column)) <= len(t.rows) || t.mostly(column, func(cell string) bool {
+			return isOffice(cell) || phraseOf(withoutRemark(nameIn(cell))).has(term)
+		})
+	})
+	if len(columns) == 0 {
+		columns = texts
 	}
-	t.names = t.names[:min(len(t.names), 2)]
+	if len(columns) > 0 && t.mostly(columns[0], isFullName) {
+		return columns[:1]
+	}
+	return columns[:min(len(columns), 2)]
+}
+
+// values returns a column's cells that are not empty.
+func (t *table) values(column int) (cells []string) {
+	for _, r := range t.rows {
+		if cell := trim(r.cell(column)); cell != "" {
+			cells = append(cells, cell)
+		}
+	}
+	return cells
+}
+
+// holdsPeople reports whether a column seems to continue the list, or to name substitutes.
+func (t *table) holdsPeople(column int) bool {
+	if t.headings >= 0 {
+		heading := t.all[t.headings].cell(column)
+		return (isLabel(heading) || isHeading(heading, familyNames) || isHeading(heading, givenNames)) &&
+			t.mostly(column, func(cell string) bool { return !isOffice(cell) && len(cell) > len("nein") })
+	}
+	values := t.values(column)
+	count := len(values)
+	slices.Sort(values)
+	return len(slices.Compact(values)) == count && t.mostly(column, func(cell string) bool {
+		return isFullName(cell) && !phraseOf(cell).has(term|homonym|number|preposition) && shapeOf(cell) != sentence
+	})
 }
 
 func (t *table) read(r *reader) {
-	for _, row := range t.rows {
-		var words []string
-		for _, column := range t.names {
-			words = append(words, nameIn(row.cell(column)))
-		}
-		isFigure := func(cell string) bool { return cell != "" && !strings.ContainsFunc(cell, unicode.IsLetter) }
-		if e := (Entry{Line: row.line, Text: row.text}); slices.ContainsFunc(words, isFigure) { // such as a total
-			r.refuse(e, Unreadable)
-		} else {
-			r.add(e, strings.Join(words, " "), strings.Join(row.cells, " "))
-		}
-	}
-	for _, title := range t.titles {
-		r.Unused = append(r.Unused, quote(title.cells[0]))
+	var names, others []int
+	if t.headings >= 0 {
+		names = t.all[t.headings].nameColumns()
+	} else {
+		names = t.guessNames()
 	}
 	for _, column := range t.textColumns() {
-		i := slices.IndexFunc(t.rows, func(row row) bool { return nameIn(row.cell(column)) != "" })
-		if !slices.Contains(t.names, column) {
-			r.Unused = append(r.Unused, quote(nameIn(t.rows[i].cell(column))))
+		switch {
+		case slices.Contains(names, column):
+		case t.holdsPeople(column):
+			others = append(others, column)
+		default:
+			i := slices.IndexFunc(t.rows, func(row row) bool { return nameIn(row.cell(column)) != "" })
+			r.unusedColumns = append(r.unusedColumns, quote(nameIn(t.rows[i].cell(column))))
 		}
 	}
+	for i, row := range t.all {
+		if r.exceeded() {
+			return
+		}
+		if columns := row.nameColumns(); columns != nil { // a section can have its own
+			names = columns
+			continue
+		}
+		if i < t.headings {
+			r.candidates = append(r.candidates, row.title())
+			continue
+		}
+		r.candidates = append(r.candidates, row.person(names))
+		for _, column := range others {
+			if cell := row.cell(column); nameIn(cell) != "" && row.filled > 1 && !slices.Contains(names, column) {
+				r.collect(candidate{Entry: Entry{Line: row.line}, doubt: OtherColumn}, cell)
+			}
+		}
+	}
+}
+
+// title reads a row above the headings.
+func (r row) title() candidate {
+	text := strings.Join(r.cells, " ")
+	p := phraseOf(text)
+	return candidate{
+		Entry: Entry{Line: r.line, Text: text, Name: plainName(nameIn(text))}, addresses: text, doubt: Heading,
+		nobody: p.has(term|number) && p.proper < 2 && !strings.Contains(text, "@"),
+	}
+}
+
+func (r row) person(columns []int) candidate {
+	c := candidate{Entry: Entry{Line: r.line, Text: r.text}, addresses: strings.Join(r.cells, " "), lone: r.filled == 1}
+	var words []string
+	for _, column := range columns {
+		if word := plainName(withoutBullet(nameIn(r.cell(column)))); word != "" {
+			words = append(words, word)
+		}
+	}
+	c.Name = strings.Join(words, " ")
+	if c.lone {
+		c.Text = trim(c.addresses)
+	}
+	if !c.hasAddress() && (c.Name == "" || c.lone && len(columns) > 1) {
+		c.Name, c.doubt = plainName(c.addresses), Heading
+	}
+	return c
 }

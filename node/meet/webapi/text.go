@@ -33,8 +33,8 @@ func CleanText(what, text string, limit int) (string, error) {
 }
 
 // ReadNames reads a pasted list of people, and reports whether it has at most limit of them.
-func ReadNames(list string, limit int) (names.List, bool) {
-	return names.Read(list, OneLine, NameLimit, limit)
+func ReadNames(list string, hints names.Hints, limit int) (names.List, bool) {
+	return names.Read(list, hints, OneLine, NameLimit, limit)
 }
 
 // Truncate returns the first limit characters.

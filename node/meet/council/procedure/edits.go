@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"maille/node/meet/names"
 	meetpb "maille/proto/meet"
 )
 
@@ -68,39 +67,6 @@ func EndSitting(c *meetpb.Council) {
 	for i, m := range c.Members {
 		c.Members[i] = &meetpb.Member{Id: m.Id, Name: m.Name, Address: m.Address}
 	}
-}
-
-// SetMembers replaces the list, whose entries need names. A member who stays, by address or else by name, keeps
-// their ID and their proxy.
-func SetMembers(c *meetpb.Council, entries []names.Entry) {
-	left, members := slices.Clone(c.Members), make([]*meetpb.Member, len(entries))
-	// pair gives each entry the first remaining member with the same key.
-	pair := func(keyOf func(name, address string) string) {
-		indices := make(map[string]int)
-		for i, m := range slices.Backward(left) {
-			if m != nil {
-				indices[keyOf(m.Name, m.Address)] = i
-			}
-		}
-		delete(indices, "")
-		for i, e := range entries {
-			if j, ok := indices[keyOf(e.Name, e.Address)]; ok && members[i] == nil {
-				members[i], left[j] = left[j], nil
-			}
-		}
-	}
-	pair(func(_, address string) string { return address })
-	pair(func(name, _ string) string { return name })
-	pair(func(name, _ string) string { return names.Key(name) })
-	for i, e := range entries {
-		if members[i] == nil {
-			c.LastId++
-			members[i] = &meetpb.Member{Id: c.LastId}
-		}
-		members[i].Name, members[i].Address = e.Name, e.Address
-	}
-	c.Members = members
-	dropReferences(c)
 }
 
 // RemoveMembers removes those for whom gone is true.

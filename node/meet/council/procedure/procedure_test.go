@@ -21,8 +21,8 @@ var start = time.Date(2027, 1, 5, 18, 0, 0, 0, time.UTC)
 
 func councilOf(list ...string) *meetpb.Council {
 	c := New()
-	read, _ := names.Read(strings.Join(list, "\n"), strings.TrimSpace, 60, len(list))
-	SetMembers(c, read.Entries)
+	read, _ := names.Read(strings.Join(list, "\n"), names.Hints{}, strings.TrimSpace, 60, len(list))
+	Revise(c, read.Entries).Apply()
 	return c
 }
 
@@ -97,7 +97,7 @@ func convene(t *rapid.T) (c *meetpb.Council, all []councillor, present []Partici
 	all = make([]councillor, rapid.IntRange(1, 12).Draw(t, "members"))
 	var list []string
 	for i := range all {
-		list = append(list, fmt.Sprintf("Member %d <m%d@x.fr>", i, i))
+		list = append(list, fmt.Sprintf("Ann%d <m%d@x.fr>", i, i))
 	}
 	c = councilOf(list...)
 	if err := SetRules(c, drawRules(t, len(all))); err != nil {
@@ -266,9 +266,9 @@ func TestEditedListKeepsWhoStays(t *testing.T) {
 	if err := Apply(c, proxies, start); err != nil {
 		t.Fatal(err)
 	}
-	SetMembers(c, []names.Entry{
+	Revise(c, []names.Entry{
 		{Name: "Léa"}, {Name: "MARTIN Chloe", Address: "c@x.fr"}, {Name: "Anne", Address: "a@x.fr"}, {Name: "Zoé"},
-	})
+	}).Apply()
 	var got []string
 	for _, m := range c.Members {
 		got = append(got, fmt.Sprint(m.Id, ">", m.Holder))

@@ -1,0 +1,227 @@
+package names
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// Doubt is why a part of a list may not belong in it. The values appear in the API.
+type Doubt string
+
+const (
+	Heading Doubt = "heading" // it may be a title, a section, a total or a note
+	// These are the parts of an e-mail other than its list of people.
+	Sender    Doubt = "sender"
+	Copy      Doubt = "copy"
+	Recipient Doubt = "recipient"
+	Body      Doubt = "body"
+	// OtherColumn is a name beside those of a table.
+	OtherColumn Doubt = "column"
+)
+
+// candidate is a part of a list that may be one person.
+type candidate struct {
+	Entry
+	// addresses is the text in which to look for the person's address.
+	addresses string
+	ambiguous bool
+	// nobody means that it certainly names no person.
+	nobody bool
+	doubt  Doubt
+	// echo means that the list may well name the person again, as it does the sender of an e-mail.
+	echo bool
+	// The remaining fields describe its line. A lone one fills a single cell of a table.
+	numbered, lone, afterBlank bool
+}
+
+func (c candidate) hasAddress() bool { return strings.Contains(c.addresses, "@") }
+
+func (c candidate) isHeading() bool { return c.nobody || c.doubt == Heading }
+
+// shape is how a name is written.
+type shape int
+
+const (
+	// telling is the shape of "MARTIN Chloé", and of scripts without capitals. Headings rarely have it.
+	telling     shape = iota
+	oneWord           // "Valbonne"
+	capitals          // "CHLOÉ MARTIN"
+	capitalised       // "Chloé de Martin"
+	lowerCase         // "chloé martin"
+	sentence          // "Services techniques"
+	shapeCount
+)
+
+// particleLimit is the length of the longest particles, such as "van" and "bin", other than longParticles.
+const particleLimit = 3
+
+var longParticles = []string{"della", "delle", "degli", "dalla", "vanden", "vander", "bint", "binti", "ould", "oglu", "kyzy"}
+
+func shapeOf(name string) shape {
+	var upper, mixed, lower int
+	words := strings.Fields(name)
+	for _, word := range words {
+		letters := strings.FieldsFunc(word, isSeparator)
+		hasUpper, hasLower := strings.ContainsFunc(word, unicode.IsUpper), strings.ContainsFunc(word, unicode.IsLower)
+		switch {
+		case hasUpper && hasLower:
+			mixed++
+		case hasUpper && slices.ContainsFunc(letters, func(part string) bool { return len(Fold(part)) > 1 }): // not initials
+			upper++
+		case hasLower && !hasUpper && len(Fold(word)) > particleLimit && !slices.Contains(longParticles, word):
+			lower++
+		}
+	}
+	switch {
+	case upper+mixed+lower == 0:
+		return telling
+	case len(words) == 1:
+		return oneWord
+	case upper+mixed == 0:
+		return lowerCase
+	case lower > 0:
+		return sentence
+	case upper == 0:
+		return capitalised
+	case mixed == 0:
+		return capitals
+	}
+	return telling
+}
+
+// withoutRemark returns "Paul Roux" for "Paul Roux (maire)".
+func withoutRemark(name string) string {
+	before, _, _ := strings.Cut(name, "(")
+	return cmp.Or(strings.TrimSpace(before), name)
+}
+
+// readsAsHeading judges a candidate by its words alone.
+func (c candidate) readsAsHeading() bool {
+	name := withoutRemark(c.Name)
+	if c.hasAddress() { // it may be that of an office or of a mailing list
+		return phraseOf(cmp.Or(name, FromAddress(addressPattern.FindString(c.addresses)))).has(term)
+	}
+	p := phraseOf(name)
+	return p.has(term|number|preposition) || strings.ContainsAny(name, ":!=/#*") ||
+		strings.HasSuffix(strings.TrimSpace(c.Text), ":") ||
+		p.words == 1 && phraseOf(c.Name).has(number) // "Valbonne (4)"
+}
+
+const (
+	// patternMinimum is the number of candidates from which one can be said to differ from the others.
+	patternMinimum = 4
+	// An exception is what at most one in exceptionRatio candidates has.
+	exceptionRatio = 4
+	// titleLimit is the number of lines that a title may have, if only its position gives it away.
+	titleLimit = 3
+)
+
+// habits counts how the candidates that seem to be people are written.
+type habits struct {
+	total, numbered, lone, withAddress, afterBlank int
+	shapes                                         [shapeCount]int
+}
+
+func habitsOf(candidates []candidate) (h habits) {
+	count := func(n *int, has bool) {
+		if has {
+			*n++
+		}
+	}
+	for _, c := range candidates {
+		if !c.nobody && c.doubt == "" {
+			h.total++
+			h.shapes[shapeOf(withoutRemark(c.Name))]++
+			count(&h.numbered, c.numbered)
+			count(&h.lone, c.lone)
+			count(&h.withAddress, c.hasAddress())
+			count(&h.afterBlank, c.afterBlank)
+		}
+	}
+	return h
+}
+
+func (h habits) isException(count int) bool {
+	return h.total >= patternMinimum && count*exceptionRatio <= h.total
+}
+
+// standsOut judges a candidate by how it differs from the others. Most signs are weak alone, because a person can have
+// a single name, or lack an address. So they only count together, where a heading would be, or in a list that has some.
+func (h habits) standsOut(c candidate, leads, hasHeadings bool) bool {
+	name := withoutRemark(c.Name)
+	p, s := phraseOf(name), shapeOf(name)
+	uniform := h.isException(h.total - slices.Max(h.shapes[:]))
+	odd := s != telling && h.isException(h.shapes[s]) && (uniform || s == oneWord || s == sentence)
+	sparse := c.lone && h.isException(h.lone) || h.isException(h.total-h.withAddress)
+	// English puts the noun last, and the other languages first. An article marks a surname, as in "Le Maire".
+	homonymous := s != telling && (p.first&homonym != 0 || p.last&homonym != 0 && !p.has(filler) ||
+		p.has(homonym) && p.unknown == 0)
+	switch {
+	case !c.numbered && h.isException(h.total-h.numbered), odd && s == sentence:
+		return true
+	case odd && homonymous && p.unknown == 0: // "Bureau"
+		return true
+	case sparse:
+		return leads || odd || homonymous
+	}
+	return (odd || homonymous) && (leads || hasHeadings)
+}
+
+// judge finds the candidates that name nobody, and those that may not. It leaves alone the names that are known.
+func judge(candidates []candidate, known map[string]bool) {
+	for i, c := range candidates {
+		switch {
+		case known[c.Name]:
+			candidates[i].nobody, candidates[i].doubt = false, ""
+		case c.nobody || namesNobody(c.Text):
+			candidates[i].nobody = true
+		case c.readsAsHeading():
+			candidates[i].doubt = Heading
+		}
+	}
+	h, hasHeadings := habitsOf(candidates), slices.ContainsFunc(candidates, candidate.isHeading)
+	if 2*h.afterBlank > h.total { // the list is double-spaced
+		for i := range candidates {
+			candidates[i].afterBlank = false
+		}
+	}
+	isOpen := func(c candidate) bool { return !c.nobody && c.doubt == "" && !c.hasAddress() && !known[c.Name] }
+	// A title that stands out shows that there can be sections, so the first line comes first.
+	for i, c := range candidates {
+		leads := i == 0 || c.afterBlank || candidates[i-1].isHeading() && !c.numbered && c.lone
+		if isOpen(c) && h.standsOut(c, leads, hasHeadings) {
+			candidates[i].doubt, hasHeadings = Heading, true
+		}
+	}
+	for _, i := range headingPositions(candidates) {
+		if c := candidates[i]; isOpen(c) && !c.echo && !c.numbered && shapeOf(c.Name) != telling {
+			candidates[i].doubt = Heading
+		}
+	}
+}
+
+// headingPositions returns the indices at which a heading is likely, even if it reads like a name: in a few lines that
+// are set apart at the top, and at the start of a paragraph if most paragraphs start with one.
+func headingPositions(candidates []candidate) (indices []int) {
+	top := slices.IndexFunc(candidates, func(c candidate) bool { return c.afterBlank || c.nobody })
+	if top <= titleLimit && len(candidates)-top >= patternMinimum {
+		for i := range top {
+			indices = append(indices, i)
+		}
+	}
+	var starts []int
+	headed := 0
+	for i, c := range candidates {
+		if (i == 0 || c.afterBlank) && i+1 < len(candidates) && !candidates[i+1].afterBlank {
+			if starts = append(starts, i); c.isHeading() {
+				headed++
+			}
+		}
+	}
+	if 2*headed >= len(starts) {
+		indices = append(indices, starts...)
+	}
+	return indices
+}
