@@ -37,7 +37,10 @@ async function prepare({ chamber }) {
   await user.type("#members-list", `${sheet}\nROUX\tDenis\t\tdenis@mairie`);
   await user.press("#members-save");
   await user.check("members-refused", ".problems li", "47");
-  await user.type("#members-list", sheet);
+  await user.type("#members-list", `Val de Loue Agglo\t\t\t\n${sheet}\nTotal\t45\t\t`);
+  await user.press("#members-save");
+  await user.check("members-question", ".problems li", "Val de Loue Agglo");
+  await user.press('.problems [data-answer="false"]');
   await user.press("#members-save");
   await user.sees("#council-summary", "45");
   await user.press("#council-rules");

@@ -7,7 +7,7 @@ import { poll, readAgain } from "../loop/polling.js";
 import { fail, initialBase, saveDraft } from "../loop/tasks.js";
 import { GROUP_LIMIT, defaultName } from "./layout.js";
 
-/** @import { Problem } from "../namelist.js" */
+/** @import { Answers, Problem } from "../namelist.js" */
 
 /**
  * @typedef {{client: import("../../client/api.js").MeetingClient}} IO
@@ -18,6 +18,7 @@ import { GROUP_LIMIT, defaultName } from "./layout.js";
  * @property {Fields | undefined} stored undefined until it has been read
  * @property {unknown} readError why it has not been
  * @property {Problem[]} problems the lines that the last attempt to save has not accepted
+ * @property {Answers} answers about the doubtful ones
  * @property {string[]} unknown the addresses in that attempt of those who have never signed in
  *
  * @typedef {import("../loop/tasks.js").Base<IO> & PlanPart} State
@@ -86,6 +87,14 @@ export function removeRow(state, index) {
   setRows(state, rowsOf(state).toSpliced(index, 1));
 }
 
+/**
+ * @param {State} state
+ * @param {Answers} answers
+ */
+export function answerDoubts(state, answers) {
+  state.answers = answers;
+}
+
 /** @param {Partial<Fields>} fields */
 const onWire = ({ minutes, ...others }) => ({ ...others, ...minutes !== undefined && { minutes: Number(minutes) } });
 
@@ -95,13 +104,16 @@ const onWire = ({ minutes, ...others }) => ({ ...others, ...minutes !== undefine
  * @param {State} state
  */
 export function savePlan(state) {
-  const plan = onWire(valuesOf(state, planForm(state)));
+  const plan = { ...onWire(valuesOf(state, planForm(state))), answers: state.answers };
   Object.assign(state, { problems: [], unknown: [] });
   saveDraft(state, planForm, async (io, _, seen) => {
     const { saved, unknown, problems = [] } = await io.client.post("/groups/plan", { ...plan, seen: onWire(seen) });
     if (!saved) throw Object.assign(new ApiError(LISTS_REFUSED), { cause: { unknown, problems } });
     return read(io);
-  }, received, (later, err) => {
+  }, (later, stored) => {
+    received(later, stored);
+    later.answers = {};
+  }, (later, err) => {
     if (codeOf(err) === LISTS_REFUSED) Object.assign(later, /** @type {Error} */ (err).cause);
     if (codeOf(err) === "plan_changed") readAgain(later, "plan");
     fail(later, err);
@@ -111,7 +123,7 @@ export function savePlan(state) {
 /** @param {Pick<import("../context.js").MeetingContext, "client" | "session" | "signal">} context */
 export function startPlan(context) {
   /** @type {State} */
-  const initial = { ...initialBase(), stored: undefined, readError: undefined, problems: [], unknown: [] };
+  const initial = { ...initialBase(), stored: undefined, readError: undefined, problems: [], answers: {}, unknown: [] };
   const { client, signal } = context, drafts = draftScope(context, "plan");
   return new ServiceLoop(initial, { io: { client }, signal, reconcilers: [readPlan], drafts });
 }

@@ -9,7 +9,7 @@ import {
   acceptSuggestions, endSitting, markInRoom, setWatching, startCouncil, toggleMarking,
 } from "../../state/council/council.js";
 import { describeMember, describeQuorum, describeSitting } from "../../state/council/describe.js";
-import { openWideDialog } from "../widedialog.js";
+import { fitText, openWideDialog } from "../widedialog.js";
 import { editMember } from "./member.js";
 import { councilNotices, setupButtons } from "./setup.js";
 
@@ -59,11 +59,14 @@ export function showBoard(council, isHost, vote) {
       body: [
         feedbackArea(feedback),
         councilNotices(council),
-        loaded && (members.length > 0 ? [summary(council), tools(board), tiles(board)] : emptyBoard(board)),
+        loaded && (members.length === 0 ? emptyBoard(board) : [
+          tools(board),
+          h("div", { key: "board", class: "board attendance", connect: fitText }, summary(council), tiles(board)),
+        ]),
       ],
       footer: loaded && vote?.footer({ council, feedback, close }),
     };
-  });
+  }, "hall");
   dialog.signal.addEventListener("abort", () => council.update(setWatching, false));
   return dialog;
 }

@@ -8,7 +8,9 @@ import { focus } from "../../../../web/page/ui/render.js";
 import {
   actionButton, actionForm, box, button, choice, feedbackArea, field, heading, hint, submitButton,
 } from "../../../../web/page/ui/widgets.js";
-import { addRow, editRow, planForm, removeRow, rowsOf, savePlan, startPlan } from "../../state/groups/plan.js";
+import {
+  addRow, answerDoubts, editRow, planForm, removeRow, rowsOf, savePlan, startPlan,
+} from "../../state/groups/plan.js";
 import { problemList } from "../problems.js";
 import { describeField, minutesInput, nameInput, returnSwitch } from "./fields.js";
 
@@ -53,7 +55,7 @@ function planFields(plan, feedback, withMembers) {
     ],
     draftNotice(plan, form, { conflict }),
     feedbackArea(feedback, { key: "feedback" }),
-    problemList(problems),
+    problemList(problems, state.answers, (answers) => plan.update(answerDoubts, answers)),
     unknown.length > 0 && hint(t("groupsUnknown", { addresses: unknown.join(", ") }), { id: "plan-unknown" }),
     h("div", { key: "save", class: "row", "data-focus-fallback": "plan-save" },
       submitButton(feedback, t("save"), { id: "plan-save", class: "tonal" }), unsavedChanges(plan, form)));
