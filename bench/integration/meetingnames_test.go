@@ -86,9 +86,10 @@ func TestHostNamesACaller(t *testing.T) {
 		caller := dial("+33602")
 		defer caller.close()
 		identity := host.seesCaller("Phone 3602").Identity
-		for _, name := range []string{"Marc", "Marie"} {
-			host.act("name", object{"identity": identity, "name": name})
-		}
+		host.act("name", object{"identity": identity, "name": "Marc"})
+		host.act("name", object{"identity": identity, "name": "Marie", "seen": "Marc (Phone 3602)"})
+		host.expect("name_changed", "POST name", object{"identity": identity, "name": "Max", "seen": "Phone 3602"})
+		host.act("name", object{"identity": identity, "name": "Marie", "seen": "Marc (Phone 3602)"}) // a retry
 		p := host.seesCaller("Marie (Phone 3602)")
 		if p.Attributes[livekit.NameAttribute] != "Marie" || p.Attributes[livekit.RoleAttribute] != "phone" {
 			t.Errorf("the caller appears as %v", p)

@@ -24,6 +24,7 @@ var (
 		"your name comes from your account; change it there")
 	errRenamedOften = webapi.Fail(http.StatusTooManyRequests, "renamed_too_often",
 		"this name has changed too often; retry in half a minute")
+	errNameChanged = webapi.Fail(http.StatusConflict, "name_changed", "another host has just named this caller")
 )
 
 // rename audits by itself, because the router only does so for the routes of hosts. The entry has no name.
@@ -76,6 +77,13 @@ func (s *Service) nameCaller(c *webapi.Call, identity, name string) (any, error)
 	seat, _ := credentials.SeatOf(p.Attributes)
 	if seat.Attendee.Kind() != rights.Phone {
 		return nil, webapi.Invalid("this applies only to participants who have dialled in")
+	}
+	var q struct{ Seen string } // the name in the host's list; the page of v1.4.0 sends none
+	if err := c.Decode(&q); err != nil {
+		return nil, err
+	}
+	if q.Seen != "" && q.Seen != cmp.Or(p.Name, p.Identity) && p.Attributes[livekit.NameAttribute] != name {
+		return nil, errNameChanged
 	}
 	if err := s.countRename(p, name); err != nil {
 		return nil, err

@@ -24,6 +24,8 @@ type layout struct {
 	MayReturn bool `json:"may_return"`
 	Choose    bool
 	Minutes   uint32
+	// Seen limits the change of a plan to some of its fields.
+	Seen *seenPlan
 	// The remaining fields are only used to open groups. Each party has the attendees who stay with one interpreter,
 	// and that interpreter. Nonce makes a retry harmless.
 	Parties [][]string
@@ -97,12 +99,15 @@ func readMembers(q layout) (addresses [][]string, problems []planProblem, _ erro
 	return addresses, problems, nil
 }
 
-// savePlan replaces the prepared groups. None delete the plan. It saves nothing if a line is not accepted, or an
+// savePlan changes the prepared groups. None delete the plan. It saves nothing if a line is not accepted, or an
 // address is unknown.
 func (s *Service) savePlan(c *webapi.Call) (any, error) {
 	q, plan, err := readLayout(c)
 	if err = cmp.Or(err, s.api.Limits.Write(c)); err != nil {
 		return nil, err
+	}
+	if q.Seen != nil && q.Seen.Groups == nil { // the lists are not used, and an address in them may have expired
+		clear(q.Groups)
 	}
 	addresses, problems, err := readMembers(q)
 	if err != nil {
@@ -119,12 +124,8 @@ func (s *Service) savePlan(c *webapi.Call) (any, error) {
 		}
 	}
 	saved := len(unknown)+len(problems) == 0
-	switch {
-	case !saved:
-	case len(plan.Groups) == 0:
-		err = s.plans.CommitDelete(c.Ctx, c.Meeting.Id)
-	default:
-		err = s.plans.CommitFor(c.Ctx, c.Meeting.Id, plan, s.opts.PlanLife)
+	if saved {
+		err = s.storePlan(c.Ctx, c.Meeting.Id, plan, q.Seen)
 	}
 	return map[string]any{"saved": saved, "unknown": unknown, "problems": append([]planProblem{}, problems...)}, err
 }

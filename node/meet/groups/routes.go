@@ -27,6 +27,21 @@ type announcement struct {
 
 func groupID(opening string, number int) string { return fmt.Sprintf("%s-%d", opening, number) }
 
+// forSameGroups refuses a request that was meant for earlier groups. Its optional field "opening" has the ID of any
+// group that the caller saw.
+func forSameGroups(h webapi.Handler) webapi.Handler {
+	return func(c *webapi.Call) (any, error) {
+		var q struct{ Opening string }
+		if err := c.Decode(&q); err != nil {
+			return nil, err
+		}
+		if q.Opening != "" && !rights.HasGroup(c.Controls.Groups, q.Opening) {
+			return nil, errClosed
+		}
+		return h(c)
+	}
+}
+
 func (s *Service) open(c *webapi.Call) (any, error) {
 	q, groups, err := readLayout(c)
 	if err != nil || len(groups.Groups) == 0 {
@@ -168,9 +183,10 @@ func (s *Service) announceChange(c *webapi.Call) {
 	_ = s.rooms.Send(c.Ctx, s.api.RoomsOf(c.Meeting.Id), livekit.GroupsTopic, announcement{})
 }
 
-// sendMessage stores nothing, so the text stays within the meeting's regions.
+// sendMessage stores nothing, so the text stays within the meeting's regions. A retry has the same nonce and so the
+// same ID, which pages show only once.
 func (s *Service) sendMessage(c *webapi.Call) (any, error) {
-	var q struct{ Text string }
+	var q struct{ Text, Nonce string }
 	if err := c.Decode(&q); err != nil {
 		return nil, err
 	}
@@ -181,6 +197,7 @@ func (s *Service) sendMessage(c *webapi.Call) (any, error) {
 	case c.Controls.OpenGroups(s.api.Now()) == nil:
 		return nil, errClosed
 	}
-	message := announcement{ID: rand.Text(), From: c.Pass.Name, Text: text}
+	id := directory.Derive(c.Meeting, "message to groups", cmp.Or(q.Nonce, rand.Text())+"\n"+text)
+	message := announcement{ID: id, From: c.Pass.Name, Text: text}
 	return nil, s.rooms.Send(c.Ctx, s.api.RoomsOf(c.Meeting.Id), livekit.GroupsTopic, message)
 }

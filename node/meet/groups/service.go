@@ -1,8 +1,8 @@
 // Package groups has the breakout rooms of a meeting. Each group is an ordinary room, so nothing of it can reach
 // another one.
 //
-//  1. plan.go stores what the hosts prepare. routes.go opens and closes groups, and assign.go sends people to them.
-//     companion.go invites those who sit in a meeting room instead.
+//  1. plan.go and planedit.go store what the hosts prepare. routes.go opens and closes groups, and assign.go sends
+//     participants to them. companion.go invites those who sit in a meeting room instead.
 //  2. Package rights derives from those decisions in which room each person belongs.
 //  3. Each node's enforcement, in package controls, calls Move (move.go) for its participants who are elsewhere.
 //  4. view.go tells participants where they are, and hosts who is where.
@@ -53,6 +53,9 @@ var (
 	errOpen     = webapi.Fail(http.StatusConflict, "groups_open", "other groups are open; close them first")
 	errAssigned = webapi.Fail(http.StatusConflict, "groups_assigned", "a host assigns the groups")
 	errWebinar  = webapi.Fail(http.StatusConflict, "groups_in_webinar", "a webinar cannot have groups; switch it off")
+
+	errPlanChanged = webapi.Fail(http.StatusConflict, "plan_changed",
+		"another host has changed the prepared groups; read them again")
 )
 
 // Users is the registry of those who have signed in.
@@ -96,12 +99,12 @@ func (s *Service) Serve() {
 	s.api.Meeting("GET /groups", s.show)
 	s.api.Meeting("POST /groups/plan", s.savePlan)
 	s.api.Meeting("POST /groups/open", s.open)
-	s.api.Meeting("POST /groups/add", s.add)
-	s.api.Meeting("POST /groups/return", s.allowReturn)
-	s.api.Meeting("POST /groups/assign", s.assign)
-	s.api.Meeting("POST /groups/choose", s.choose)
-	s.api.Meeting("POST /groups/help", s.askForHelp)
-	s.api.Meeting("POST /groups/timer", s.setTimer)
-	s.api.Meeting("POST /groups/message", s.sendMessage)
-	s.api.Meeting("POST /groups/close", s.close)
+	s.api.Meeting("POST /groups/add", forSameGroups(s.add))
+	s.api.Meeting("POST /groups/return", forSameGroups(s.allowReturn))
+	s.api.Meeting("POST /groups/assign", forSameGroups(s.assign))
+	s.api.Meeting("POST /groups/choose", forSameGroups(s.choose))
+	s.api.Meeting("POST /groups/help", forSameGroups(s.askForHelp))
+	s.api.Meeting("POST /groups/timer", forSameGroups(s.setTimer))
+	s.api.Meeting("POST /groups/message", forSameGroups(s.sendMessage))
+	s.api.Meeting("POST /groups/close", forSameGroups(s.close))
 }

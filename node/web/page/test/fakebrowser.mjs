@@ -48,8 +48,10 @@ class AudioContext {
   close() {}
 }
 
-const storage = (stored = new Map()) =>
-  ({ getItem: (key) => stored.get(key) ?? null, setItem: (key, value) => stored.set(key, value) });
+const storage = (stored = new Map()) => ({
+  getItem: (key) => stored.get(key) ?? null, setItem: (key, value) => stored.set(key, value),
+  removeItem: (key) => stored.delete(key), clear: () => stored.clear(),
+});
 
 /** Installs the globals. answers holds the node's next first messages; without one, it accepts a join. */
 export function fakeBrowser(t) {
