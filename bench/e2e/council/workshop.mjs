@@ -9,6 +9,16 @@ export async function prepare({ chamber }) {
   const user = await chamber.openSettings(chamber.leader);
   for (let i = 0; i < 2; i++) await user.press("#plan-add");
   await user.page.locator(".activity .part input").first().fill("<u>Budget</u>");
+  await user.page.reload(); // the draft survives
+  await user.sees("#plan-name-2");
+  const other = await chamber.openSettings(chamber.leader);
+  await other.press("#plan-add");
+  await other.press("#plan-save");
+  await other.sees(".toast");
+  await other.page.close();
+  await user.press("#plan-save");
+  await user.check("plan-conflict", "[data-draft=draftKeepMine]");
+  await user.press("[data-draft=draftKeepMine]");
   await user.press("#plan-save");
   await user.sees(".toast");
   await user.press("#poll-new");
@@ -80,9 +90,13 @@ export async function supervise({ chamber }) {
   await host.check("move", "#assignment .room:nth-child(4)");
   await host.escapeTo("#groups-assign");
 
+  await host.type("#groups-text", "<u>Finish</u> your sentence");
   await host.press("#groups-end");
+  await host.check("close-groups", "#pending li:nth-child(2)"); // the caller's request for help, and the message
+  await host.press("#confirm-yes");
   await meets(member, "Application", "Chair", "Firefox", "Phone");
   await gapsOf([member, firefox]);
+  await host.check("unsent-message", "#groups-unsent", "your sentence");
   await until("the main room's chat is back", 10, async () => {
     const text = await member.view.page.textContent("#messages");
     return text.includes("for the main room") && !text.includes("for the group") || text;
@@ -99,6 +113,8 @@ export async function reopen({ chamber }) {
   const host = keyboard(chair.view), guest = keyboard(member.view);
   await host.press("#groups-reopen");
   await meets(firefox, "Member", "Phone");
+  await host.check("earlier-message", "#groups [data-draft=draftKeep]");
+  await host.press("#groups [data-draft=discard]");
   await host.press("#groups-return", "Space");
   await guest.check("may-return", "#groups-leave");
   await guest.press("#groups-leave");

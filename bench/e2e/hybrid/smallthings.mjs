@@ -191,10 +191,16 @@ async function renameSelf({ host, guest }) {
   await guest.page.keyboard.insertText(" ");
   await guest.page.keyboard.press("Enter");
   await guest.sees("dialog[open] [role=alert]", "Indiquez un nom");
+  await guest.escapeTo("#people-list li > button");
+  await chooseAction(guest, "Odlie", "Modifier mon nom");
   await guest.type("#new-name", "Odile   <u>Roux");
+  await guest.page.reload();
+  await join(guest.page);
+  await guest.sees("#new-name:focus"); // the draft has survived
   await guest.page.keyboard.press("Enter");
   await host.sees("#notice", /Odlie \(.+\) s’appelle maintenant Odile <u>Roux \(/);
-  await guest.check("renamed", "#people-list li:has(> button:focus)", "Odile <u>Roux");
+  await guest.press("#people-toggle");
+  await guest.check("renamed", "#people-list li", "Odile <u>Roux");
   await guest.page.reload();
   await guest.sees("#go");
   equal(await guest.page.inputValue("#name"), "Odile <u>Roux");

@@ -23,7 +23,7 @@ export function pendingOf({ call, moderation, groups, polls }) {
     /** What the user's leaving cuts short. */
     own: () => [...chat(), ...ownPendingInPolls(polls.state)],
     /** What the closing of the groups cuts short. */
-    groups: () => [...pendingInGroups(groups.state), ...ownGroup(groups.state) ? chat() : []],
+    groups: () => [...pendingInGroups(groups.state), ...pendingAtEnd(polls.state), ...ownGroup(groups.state) ? chat() : []],
     /** What the end of the meeting cuts short, or its last host leaves behind. */
     meeting: () => [
       ...pendingForHosts(moderation.state), ...pendingAtEnd(polls.state),
