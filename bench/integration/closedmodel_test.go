@@ -78,11 +78,11 @@ func (m *juryModel) allows(k *credential, method, path string) bool {
 	case among("~/open ~/join ~/leave ~/test ~/notices ~/calendar"):
 		return k.kind == "cookies" || !k.revoked() // without a sign-in, the link is a guest's
 	case among("~/state ~/hand ~/subtitles ~/chat ~/groups ~/groups/choose ~/groups/help ~/polls/{item}/ballot"),
-		among("~/companion ~/name ~/attachments ~/attachments/{item}"),
+		among("~/companion ~/name ~/chat/delete ~/attachments ~/attachments/{item}"),
 		method == "GET" && among("~/polls ~/polls/{item}"):
 		return member
 	case among(`~/admit ~/refuse ~/hold ~/remove ~/readmit ~/lock ~/mute ~/lower ~/screen ~/webinar ~/floor ~/end
-		~/chat/history ~/chat/private ~/chat/mode ~/chat/delete ~/transcription ~/room-microphone ~/interpreter
+		~/chat/history ~/chat/private ~/chat/mode ~/transcription ~/room-microphone ~/interpreter
 		~/recording/start ~/recording/stop ~/groups/open ~/groups/assign ~/groups/timer ~/groups/message ~/groups/close
 		~/voters ~/polls ~/polls/{item} ~/polls/{item}/open ~/polls/{item}/close ~/polls/{item}/cancel
 		~/polls/{item}/record ~/council ~/council/sitting ~/groups/add ~/groups/return ~/stream/stop`):

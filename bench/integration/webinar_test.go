@@ -159,7 +159,7 @@ func TestHostDeletesMessage(t *testing.T) {
 		ann := c.visit("lyon", "Ann", link).entersByPage("guest")
 		ann.chat("1", "rude")
 		ann.chat("2", "polite")
-		ann.expect("forbidden", "POST chat/delete", object{"identity": ann.ownIdentity, "id": "2"})
+		ann.expect("forbidden", "POST chat/delete", object{"identity": host.ownIdentity, "id": "2"})
 		for _, id := range []string{"1", "3"} {
 			host.act("chat/delete", object{"identity": ann.ownIdentity, "id": id})
 		}

@@ -101,9 +101,9 @@ func displaced(next *meetpb.ChatMessage, earlier []copied) int {
 		}
 		return 1.0 / messageLimit
 	}
-	shares, largest, oldest := map[string]float64{authorOf(next): shareOf(next)}, fairShare, len(earlier)-1
+	shares, largest, oldest := map[string]float64{personOf(next.Identity): shareOf(next)}, fairShare, len(earlier)-1
 	for i, row := range earlier {
-		author := authorOf(row.Value)
+		author := personOf(row.Value.Identity)
 		shares[author] += shareOf(row.Value)
 		if shares[author] > largest {
 			largest, oldest = shares[author], i
@@ -114,10 +114,10 @@ func displaced(next *meetpb.ChatMessage, earlier []copied) int {
 
 func sizeOf(m *meetpb.ChatMessage) int { return len(m.Text) + len(m.File) }
 
-// authorOf is the same for all tabs of a person.
-func authorOf(m *meetpb.ChatMessage) string {
-	if a := credentials.ParseAttendee(m.Identity); a != "" {
+// personOf is the same for the identities of all tabs of a person.
+func personOf(identity string) string {
+	if a := credentials.ParseAttendee(identity); a != "" {
 		return a.Person()
 	}
-	return m.Identity
+	return identity
 }

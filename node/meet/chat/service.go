@@ -118,6 +118,7 @@ func New(rt *webapi.Router, rooms webapi.Rooms, o Options) *Service {
 
 	rt.Preflight(roomPath)
 	rt.Handle("GET "+roomPath, rt.IdentifyParticipant, s.list)
+	rt.Handle("DELETE "+roomPath, rt.IdentifyParticipant, s.removeByToken)
 	return s
 }
 

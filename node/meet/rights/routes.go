@@ -57,6 +57,9 @@ var rules = map[string]Audience{
 	"GET ~/chat":       Members, // ChatPeriods then selects the messages
 	"GET /rtc/chat":    Members,
 
+	"POST ~/chat/delete": Members, // the author or a moderator
+	"DELETE /rtc/chat":   Members, // the author
+
 	"POST ~/companion": Members,
 	"POST ~/name":      Members, // a guest renames themselves, and a moderator a caller
 
@@ -112,7 +115,6 @@ var rules = map[string]Audience{
 	"POST ~/interpreter":     Moderators,
 	"POST ~/end":             Moderators,
 	"POST ~/chat/mode":       Moderators,
-	"POST ~/chat/delete":     Moderators,
 	"POST ~/chat/history":    Moderators,
 	"POST ~/chat/private":    Moderators,
 	"POST ~/transcription":   Moderators,
