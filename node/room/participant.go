@@ -139,6 +139,9 @@ func newParticipant(r *Room, j *signal.Join) *Participant {
 		ClientProtocol: j.Client.GetClientProtocol(), Capabilities: j.Client.GetCapabilities(),
 	}
 	livekit.SetNode(p.info, r.env.Self())
+	if p.quirks.Has(quirks.ChatNotes) {
+		livekit.AddChatNotes(p.info)
+	}
 	p.history = &roompb.History{Origin: p.info.Sid}
 	if len(j.Claims.Muted) > 0 {
 		changelog.Add(p.history, now, media.MutesOf(j.Claims.Muted)...)

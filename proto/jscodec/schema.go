@@ -36,7 +36,7 @@ var used = strings.Fields(`
 	SyncState TimedVersion TrackInfo TrackPublishedResponse TrackUnpublishedResponse Transcription TranscriptionSegment
 	TrickleRequest UndecodableVideo UpdateParticipantMetadata UpdateSubscription UpdateTrackSettings UserPacket
 	VideoLayer KeyAdmission KeyBox KeyCard KeyEpoch KeyFarewell KeyHello KeyList KeyLock KeyMember KeyOffer
-	KeyOrder KeyOrderReceipt KeyPacket KeyReceipt KeyStamp KeyWelcome SealedChat`)
+	KeyOrder KeyOrderReceipt KeyPacket KeyReceipt KeyStamp KeyWelcome SealedChat ChatNote`)
 
 // unusedFields are left out although their types are not.
 var unusedFields = []protoreflect.FullName{
@@ -130,9 +130,10 @@ func (s *schema) add(d protoreflect.MessageDescriptor) error {
 		}
 		m.fields = append(m.fields, f)
 	}
-	if m.name == "ParticipantInfo" { // the .proto file omits this field
+	if m.name == "ParticipantInfo" { // the .proto file omits these fields
 		node := field{valueType: scalars[protoreflect.StringKind], number: livekit.NodeField, name: "node"}
-		m.fields = append(m.fields, node)
+		notes := field{valueType: scalars[protoreflect.BoolKind], number: livekit.ChatNotesField, name: "chatNotes"}
+		m.fields = append(m.fields, node, notes)
 	}
 	*s = append(*s, m)
 	return nil

@@ -87,7 +87,7 @@ func newVector(t *testing.T, root string, like proto.Message, in input) vector {
 func asOnPage(m protoreflect.Message) map[string]any {
 	object := make(map[string]any)
 	if info, ok := m.Interface().(*livekit.ParticipantInfo); ok {
-		object["node"] = livekit.NodeOf(info)
+		object["node"], object["chatNotes"] = livekit.NodeOf(info), livekit.HasChatNotes(info)
 	} else {
 		m.SetUnknown(nil)
 	}
@@ -146,6 +146,7 @@ func fill(m protoreflect.Message, filled map[protoreflect.FullName]bool) {
 	}
 	if info, ok := m.Interface().(*livekit.ParticipantInfo); ok {
 		livekit.SetNode(info, "paris")
+		livekit.AddChatNotes(info)
 	}
 }
 

@@ -155,6 +155,7 @@ type KeyMessage struct {
 	//	*KeyMessage_Farewell
 	//	*KeyMessage_Order
 	//	*KeyMessage_OrderReceipt
+	//	*KeyMessage_Note
 	Value         isKeyMessage_Value `protobuf_oneof:"value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -294,6 +295,15 @@ func (x *KeyMessage) GetOrderReceipt() *KeyOrderReceipt {
 	return nil
 }
 
+func (x *KeyMessage) GetNote() *ChatNote {
+	if x != nil {
+		if x, ok := x.Value.(*KeyMessage_Note); ok {
+			return x.Note
+		}
+	}
+	return nil
+}
+
 type isKeyMessage_Value interface {
 	isKeyMessage_Value()
 }
@@ -338,6 +348,10 @@ type KeyMessage_OrderReceipt struct {
 	OrderReceipt *KeyOrderReceipt `protobuf:"bytes,11,opt,name=order_receipt,json=orderReceipt,proto3,oneof"`
 }
 
+type KeyMessage_Note struct {
+	Note *ChatNote `protobuf:"bytes,12,opt,name=note,proto3,oneof"`
+}
+
 func (*KeyMessage_Hello) isKeyMessage_Value() {}
 
 func (*KeyMessage_Epoch) isKeyMessage_Value() {}
@@ -357,6 +371,8 @@ func (*KeyMessage_Farewell) isKeyMessage_Value() {}
 func (*KeyMessage_Order) isKeyMessage_Value() {}
 
 func (*KeyMessage_OrderReceipt) isKeyMessage_Value() {}
+
+func (*KeyMessage_Note) isKeyMessage_Value() {}
 
 // The state of a key holder's term.
 type KeyStamp struct {
@@ -1290,6 +1306,75 @@ func (x *SealedChat) GetSender() *KeyMember {
 	return nil
 }
 
+// What one page tells another about private messages, each named by its ID.
+type ChatNote struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Received      []string               `protobuf:"bytes,1,rep,name=received,proto3" json:"received,omitempty"`   // the sender of the note shows these messages of its addressee
+	Retracted     []string               `protobuf:"bytes,2,rep,name=retracted,proto3" json:"retracted,omitempty"` // the addressee must delete these messages of the sender
+	Erased        []string               `protobuf:"bytes,3,rep,name=erased,proto3" json:"erased,omitempty"`       // the answer to retracted
+	Addressee     []byte                 `protobuf:"bytes,4,opt,name=addressee,proto3" json:"addressee,omitempty"` // a signer, so that a node cannot pass off the answer to another author's message
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChatNote) Reset() {
+	*x = ChatNote{}
+	mi := &file_livekit_keys_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChatNote) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChatNote) ProtoMessage() {}
+
+func (x *ChatNote) ProtoReflect() protoreflect.Message {
+	mi := &file_livekit_keys_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChatNote.ProtoReflect.Descriptor instead.
+func (*ChatNote) Descriptor() ([]byte, []int) {
+	return file_livekit_keys_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *ChatNote) GetReceived() []string {
+	if x != nil {
+		return x.Received
+	}
+	return nil
+}
+
+func (x *ChatNote) GetRetracted() []string {
+	if x != nil {
+		return x.Retracted
+	}
+	return nil
+}
+
+func (x *ChatNote) GetErased() []string {
+	if x != nil {
+		return x.Erased
+	}
+	return nil
+}
+
+func (x *ChatNote) GetAddressee() []byte {
+	if x != nil {
+		return x.Addressee
+	}
+	return nil
+}
+
 // Gives another member the public keys for private messages.
 type KeyCard struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1302,7 +1387,7 @@ type KeyCard struct {
 
 func (x *KeyCard) Reset() {
 	*x = KeyCard{}
-	mi := &file_livekit_keys_proto_msgTypes[15]
+	mi := &file_livekit_keys_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1314,7 +1399,7 @@ func (x *KeyCard) String() string {
 func (*KeyCard) ProtoMessage() {}
 
 func (x *KeyCard) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_keys_proto_msgTypes[15]
+	mi := &file_livekit_keys_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1327,7 +1412,7 @@ func (x *KeyCard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyCard.ProtoReflect.Descriptor instead.
 func (*KeyCard) Descriptor() ([]byte, []int) {
-	return file_livekit_keys_proto_rawDescGZIP(), []int{15}
+	return file_livekit_keys_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *KeyCard) GetOffers() []*KeyOffer {
@@ -1361,7 +1446,7 @@ type KeyOffer struct {
 
 func (x *KeyOffer) Reset() {
 	*x = KeyOffer{}
-	mi := &file_livekit_keys_proto_msgTypes[16]
+	mi := &file_livekit_keys_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1373,7 +1458,7 @@ func (x *KeyOffer) String() string {
 func (*KeyOffer) ProtoMessage() {}
 
 func (x *KeyOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_keys_proto_msgTypes[16]
+	mi := &file_livekit_keys_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1386,7 +1471,7 @@ func (x *KeyOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyOffer.ProtoReflect.Descriptor instead.
 func (*KeyOffer) Descriptor() ([]byte, []int) {
-	return file_livekit_keys_proto_rawDescGZIP(), []int{16}
+	return file_livekit_keys_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *KeyOffer) GetKem() uint32 {
@@ -1415,7 +1500,7 @@ type KeyBox struct {
 
 func (x *KeyBox) Reset() {
 	*x = KeyBox{}
-	mi := &file_livekit_keys_proto_msgTypes[17]
+	mi := &file_livekit_keys_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1427,7 +1512,7 @@ func (x *KeyBox) String() string {
 func (*KeyBox) ProtoMessage() {}
 
 func (x *KeyBox) ProtoReflect() protoreflect.Message {
-	mi := &file_livekit_keys_proto_msgTypes[17]
+	mi := &file_livekit_keys_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1440,7 +1525,7 @@ func (x *KeyBox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyBox.ProtoReflect.Descriptor instead.
 func (*KeyBox) Descriptor() ([]byte, []int) {
-	return file_livekit_keys_proto_rawDescGZIP(), []int{17}
+	return file_livekit_keys_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *KeyBox) GetKem() uint32 {
@@ -1476,7 +1561,7 @@ const file_livekit_keys_proto_rawDesc = "" +
 	"\aversion\x18\x04 \x01(\x0e2\x1c.livekit.KeyEnvelope.VersionR\aversion\"!\n" +
 	"\aVersion\x12\t\n" +
 	"\x05FIRST\x10\x00\x12\v\n" +
-	"\aCURRENT\x10\x02\"\x91\x04\n" +
+	"\aCURRENT\x10\x02\"\xba\x04\n" +
 	"\n" +
 	"KeyMessage\x12'\n" +
 	"\x05stamp\x18\x01 \x01(\v2\x11.livekit.KeyStampR\x05stamp\x12)\n" +
@@ -1490,7 +1575,8 @@ const file_livekit_keys_proto_rawDesc = "" +
 	"\bfarewell\x18\t \x01(\v2\x14.livekit.KeyFarewellH\x00R\bfarewell\x12)\n" +
 	"\x05order\x18\n" +
 	" \x01(\v2\x11.livekit.KeyOrderH\x00R\x05order\x12?\n" +
-	"\rorder_receipt\x18\v \x01(\v2\x18.livekit.KeyOrderReceiptH\x00R\forderReceiptB\a\n" +
+	"\rorder_receipt\x18\v \x01(\v2\x18.livekit.KeyOrderReceiptH\x00R\forderReceipt\x12'\n" +
+	"\x04note\x18\f \x01(\v2\x11.livekit.ChatNoteH\x00R\x04noteB\a\n" +
 	"\x05value\"\x94\x02\n" +
 	"\bKeyStamp\x12\x16\n" +
 	"\x06holder\x18\x01 \x01(\tR\x06holder\x12\x12\n" +
@@ -1571,6 +1657,11 @@ const file_livekit_keys_proto_rawDesc = "" +
 	"\bto_hosts\x18\x06 \x01(\bR\atoHosts\x12!\n" +
 	"\x03box\x18\a \x01(\v2\x0f.livekit.KeyBoxR\x03box\x12*\n" +
 	"\x06sender\x18\b \x01(\v2\x12.livekit.KeyMemberR\x06sender\"z\n" +
+	"\bChatNote\x12\x1a\n" +
+	"\breceived\x18\x01 \x03(\tR\breceived\x12\x1c\n" +
+	"\tretracted\x18\x02 \x03(\tR\tretracted\x12\x16\n" +
+	"\x06erased\x18\x03 \x03(\tR\x06erased\x12\x1c\n" +
+	"\taddressee\x18\x04 \x01(\fR\taddressee\"z\n" +
 	"\aKeyCard\x12)\n" +
 	"\x06offers\x18\x01 \x03(\v2\x11.livekit.KeyOfferR\x06offers\x12\x18\n" +
 	"\arequest\x18\x02 \x01(\bR\arequest\x12*\n" +
@@ -1597,7 +1688,7 @@ func file_livekit_keys_proto_rawDescGZIP() []byte {
 }
 
 var file_livekit_keys_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_livekit_keys_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_livekit_keys_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_livekit_keys_proto_goTypes = []any{
 	(KeyEnvelope_Version)(0), // 0: livekit.KeyEnvelope.Version
 	(*KeyEnvelope)(nil),      // 1: livekit.KeyEnvelope
@@ -1615,9 +1706,10 @@ var file_livekit_keys_proto_goTypes = []any{
 	(*KeyLock)(nil),          // 13: livekit.KeyLock
 	(*KeyOrderReceipt)(nil),  // 14: livekit.KeyOrderReceipt
 	(*SealedChat)(nil),       // 15: livekit.SealedChat
-	(*KeyCard)(nil),          // 16: livekit.KeyCard
-	(*KeyOffer)(nil),         // 17: livekit.KeyOffer
-	(*KeyBox)(nil),           // 18: livekit.KeyBox
+	(*ChatNote)(nil),         // 16: livekit.ChatNote
+	(*KeyCard)(nil),          // 17: livekit.KeyCard
+	(*KeyOffer)(nil),         // 18: livekit.KeyOffer
+	(*KeyBox)(nil),           // 19: livekit.KeyBox
 }
 var file_livekit_keys_proto_depIdxs = []int32{
 	0,  // 0: livekit.KeyEnvelope.version:type_name -> livekit.KeyEnvelope.Version
@@ -1626,26 +1718,27 @@ var file_livekit_keys_proto_depIdxs = []int32{
 	6,  // 3: livekit.KeyMessage.epoch:type_name -> livekit.KeyEpoch
 	8,  // 4: livekit.KeyMessage.welcome:type_name -> livekit.KeyWelcome
 	15, // 5: livekit.KeyMessage.chat:type_name -> livekit.SealedChat
-	16, // 6: livekit.KeyMessage.card:type_name -> livekit.KeyCard
+	17, // 6: livekit.KeyMessage.card:type_name -> livekit.KeyCard
 	7,  // 7: livekit.KeyMessage.list:type_name -> livekit.KeyList
 	10, // 8: livekit.KeyMessage.receipt:type_name -> livekit.KeyReceipt
 	11, // 9: livekit.KeyMessage.farewell:type_name -> livekit.KeyFarewell
 	12, // 10: livekit.KeyMessage.order:type_name -> livekit.KeyOrder
 	14, // 11: livekit.KeyMessage.order_receipt:type_name -> livekit.KeyOrderReceipt
-	5,  // 12: livekit.KeyEpoch.added:type_name -> livekit.KeyMember
-	5,  // 13: livekit.KeyList.members:type_name -> livekit.KeyMember
-	9,  // 14: livekit.KeyWelcome.admissions:type_name -> livekit.KeyAdmission
-	13, // 15: livekit.KeyOrder.lock:type_name -> livekit.KeyLock
-	13, // 16: livekit.KeyOrderReceipt.lock:type_name -> livekit.KeyLock
-	18, // 17: livekit.SealedChat.box:type_name -> livekit.KeyBox
-	5,  // 18: livekit.SealedChat.sender:type_name -> livekit.KeyMember
-	17, // 19: livekit.KeyCard.offers:type_name -> livekit.KeyOffer
-	5,  // 20: livekit.KeyCard.sender:type_name -> livekit.KeyMember
-	21, // [21:21] is the sub-list for method output_type
-	21, // [21:21] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	16, // 12: livekit.KeyMessage.note:type_name -> livekit.ChatNote
+	5,  // 13: livekit.KeyEpoch.added:type_name -> livekit.KeyMember
+	5,  // 14: livekit.KeyList.members:type_name -> livekit.KeyMember
+	9,  // 15: livekit.KeyWelcome.admissions:type_name -> livekit.KeyAdmission
+	13, // 16: livekit.KeyOrder.lock:type_name -> livekit.KeyLock
+	13, // 17: livekit.KeyOrderReceipt.lock:type_name -> livekit.KeyLock
+	19, // 18: livekit.SealedChat.box:type_name -> livekit.KeyBox
+	5,  // 19: livekit.SealedChat.sender:type_name -> livekit.KeyMember
+	18, // 20: livekit.KeyCard.offers:type_name -> livekit.KeyOffer
+	5,  // 21: livekit.KeyCard.sender:type_name -> livekit.KeyMember
+	22, // [22:22] is the sub-list for method output_type
+	22, // [22:22] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_livekit_keys_proto_init() }
@@ -1664,6 +1757,7 @@ func file_livekit_keys_proto_init() {
 		(*KeyMessage_Farewell)(nil),
 		(*KeyMessage_Order)(nil),
 		(*KeyMessage_OrderReceipt)(nil),
+		(*KeyMessage_Note)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1671,7 +1765,7 @@ func file_livekit_keys_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_livekit_keys_proto_rawDesc), len(file_livekit_keys_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   18,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

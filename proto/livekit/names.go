@@ -56,12 +56,17 @@ const (
 // ChatTopic is the topic of the text streams that carry chat messages, as in LiveKit's applications.
 const ChatTopic = "lk.chat"
 
+// ChatNoteTopic carries a ChatNote in JSON from one page to another, unless the meeting is end-to-end encrypted.
+const ChatNoteTopic = "maille.chat.note"
+
 // Attributes of a chat message's stream header.
 const (
 	// ChatFileAttribute describes an attached file in JSON, with its key (see package attachments).
 	ChatFileAttribute = "maille.file"
 	// ChatToHostsAttribute is "true" for a private message to all hosts and co-hosts.
 	ChatToHostsAttribute = "maille.to_hosts"
+	// ChatConfirmAttribute is "true" for a private message that its sender repeats until the reader confirms it.
+	ChatConfirmAttribute = "maille.confirm"
 )
 
 // Topics of the packets between the pages of an end-to-end encrypted meeting (see keys.proto).

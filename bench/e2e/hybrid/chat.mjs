@@ -82,6 +82,62 @@ async function shareFiles(ctx) {
   assert(!(await chatText(page) + await chatText(host.view.page)).includes("Budget"), "a cancelled file is shown");
 }
 
+/** Ada's last message with a text. */
+const own = (page, text) => page.locator("#messages > .mine", { hasText: text }).last();
+
+async function deleteOwn({ user, host, ben }) {
+  const { page } = user;
+  for (const [recipient, name] of [["Ben", "privé.txt"], ["Tout le monde", "public.txt"]]) {
+    await address(page, recipient);
+    await sendFile(page, { name, content: "Une erreur" });
+    await reads(ben.view.page, name);
+    assert(!await ben.view.page.locator("#messages > div", { hasText: name }).locator(".from button").count(),
+      "a guest can delete another's message");
+    await own(page, name).hover();
+    await own(page, name).locator(".from button").click();
+    await user.check("deletion", "dialog[open]", "fichier");
+    const removal = page.waitForResponse((response) => response.request().method() === "DELETE" && response.ok());
+    await user.press("#confirm-yes");
+    await removal;
+    await until(`${name} is gone`, 5, async () =>
+      !(await Promise.all([page, ben.view.page, host.view.page].map(chatText))).join().includes(name));
+  }
+}
+
+async function dropFile({ user }) {
+  const { page } = user, session = await page.context().newCDPSession(page);
+  const drag = (type) => session.send("Input.dispatchDragEvent",
+    { type, x: 300, y: 300, data: { items: [], files: [PHOTO], dragOperationsMask: 1 } });
+  await user.press("#chat-close");
+  for (const type of ["dragEnter", "dragOver"]) await drag(type);
+  await user.check("drop", "#drop-target");
+  for (const type of ["dragCancel", "dragEnter", "drop"]) await drag(type);
+  await page.waitForSelector("#attached:has-text('meeting.jpg')", { timeout: 5000 });
+  assert(await page.isVisible("#text") && !await page.isVisible("#drop-target"), "the chat has not opened");
+  await user.press("#detach");
+}
+
+async function confirmInClosedChat({ rig, host: { view: { page: host } }, user }) {
+  await address(user.page, "Tout le monde");
+  await rig.post("chat/mode", { mode: "hosts" });
+  await user.page.waitForSelector("#chat-closed");
+  await address(host, "<u>Ada");
+  await say(host, "À vous ensuite");
+  await host.waitForSelector("#messages [data-delivery=sent]:has-text('À vous ensuite')");
+  await rig.post("chat/mode", { mode: "everyone" });
+  await user.page.waitForSelector("#chat-closed", { state: "hidden" });
+}
+
+async function repeatLost({ user, ben }) {
+  await ben.view.page.evaluate(() => { globalThis.maille.call.session.data.receive = () => {}; });
+  await address(user.page, "Ben");
+  await say(user.page, "Tu me reçois ?");
+  await user.check("unconfirmed", "#messages [data-delivery=unconfirmed]", "Ben");
+  await ben.view.page.evaluate(() => delete globalThis.maille.call.session.data.receive);
+  await user.sees("#messages [data-delivery=sent]", "Tu me reçois ?");
+  await reads(ben.view.page, "Tu me reçois ?");
+}
+
 async function save({ user }) {
   const [download] = await Promise.all([user.page.waitForEvent("download"), user.press("#chat-save")]);
   const text = await readFile(await download.path(), "utf8");
@@ -90,18 +146,27 @@ async function save({ user }) {
 
 async function reload({ ada, user }) {
   await address(user.page, "Ben");
+  await user.page.fill("#text", "Un brouillon");
   await user.page.reload();
   await ada.join("");
   await reads(user.page, "La salle");
   await user.press("#chat-toggle");
   assert(!/votes|midi|Oui/.test(await chatText(user.page)), "a private message is in the history");
   assert(/^Message privé à Ben/.test(await user.page.getAttribute("#text", "placeholder")), "another recipient");
+  assert(await user.page.inputValue("#text") === "Un brouillon", "the draft has gone");
+  assert(!/public\.txt/.test(await chatText(user.page)), "a deleted message is in the history");
   assert((await fetchFile(user.page, "piège.png")).start === SVG, "a file does not survive a reload");
 }
 
 async function loseReader(ctx) {
   await leave(ctx, ctx.ben);
   await ctx.user.check("absent", "#recipient-problem", "Ben");
+  const other = await ctx.rig.enter("Ben", { region: "brest", context });
+  await ctx.user.check("namesake", "#say .namesake", "Ben");
+  await ctx.user.press("#say .namesake");
+  await ctx.user.press("#send");
+  await reads(other.view.page, "Un brouillon");
+  await leave(ctx, other);
 }
 
 async function inGroup({ rig, host, ada, user }) {
@@ -114,8 +179,17 @@ async function inGroup({ rig, host, ada, user }) {
   await address(host.view.page, "<u>Ada");
   await sendFile(host.view.page, { name: "notes.txt", content: "Les notes" });
   await reads(user.page, "notes.txt");
+  await address(user.page, "Tout le monde");
+  await user.page.route("**/attachments/*?*", () => {}, { times: 1 });
+  await sendFile(user.page, { name: "brouillon.txt", content: "x" }, "Pour le groupe");
+  await user.page.fill("#text", "Entre nous");
   await rig.post("groups/close", {});
   await arrive(false);
+  await user.page.press("#text", "Enter");
+  await user.check("audience", "#say .draft-notice", "autre salle");
+  await user.press("#say [data-draft=discard]");
+  await user.sees("#messages [data-delivery=failed]", "Pour le groupe");
+  assert(!/Entre nous|Pour le groupe/.test(await chatText(host.view.page)), "what was for a group has gone to everyone");
   await user.press("#debrief summary");
   await user.check("kept", "#debrief .file");
 }
@@ -137,10 +211,14 @@ export default {
     { name: "a private message reaches its reader alone, and one to the hosts no guest", run: converse },
     { name: "a host turns private messages off, and the draft stays private", run: turnOff },
     { name: "a photo has a preview, an SVG has none, and a large or cancelled file is not sent", run: shareFiles },
+    { name: "a guest deletes her own files, in private and in public", run: deleteOwn },
+    { name: "a file that is dropped on the call is attached", run: dropFile },
+    { name: "a guest who may not write confirms a private message", run: confirmInClosedChat },
+    { name: "a lost private message is repeated until its reader has it", run: repeatLost },
     { name: "the chat is saved as text", run: save },
-    { name: "a reload keeps the files and the recipient, and no private message", run: reload },
-    { name: "the composer says that its reader has left", run: loseReader },
-    { name: "a private file is sent in a group", run: inGroup },
+    { name: "a reload keeps the files, the draft and its recipient, and no private message", run: reload },
+    { name: "the composer says that its reader has left, and asks about a namesake", run: loseReader },
+    { name: "a private file is sent in a group, whose draft stays out of the main room", run: inGroup },
     { name: "files outlast the node that received them", run: loseNode },
   ].map((step) => ({ seconds: 90, ...step })),
 };

@@ -3,13 +3,15 @@
 import { NO_KEY } from "../../../node/web/page/client/encryption/status.js";
 import { Roster } from "../../../node/web/page/client/roster.js";
 import { receiveMessage } from "../../../node/web/page/state/chat.js";
+import { receiveNote, settleMessage } from "../../../node/web/page/state/delivery.js";
 import { confirmCode } from "../../../node/web/page/state/encryption.js";
 import { confirmDecision, decideOnKeys } from "../../../node/web/page/state/keydecisions.js";
 import { TICK, World } from "./keyworld.mjs";
 import { TestCall, info } from "./pagecall.mjs";
 
 const infoOf = ({ identity, name, role, label }) => info(identity, {
-  name, attributes: { ...role && { "maille.role": role }, ...label && { "maille.guest": "true", "maille.name": label } },
+  name, chatNotes: true,
+  attributes: { ...role && { "maille.role": role }, ...label && { "maille.guest": "true", "maille.name": label } },
 });
 
 export class Stage extends World {
@@ -19,6 +21,7 @@ export class Stage extends World {
   rosterFor = ({ room }) => [...this.seats.values()].filter(({ identity }) => this.pages.get(identity)?.room === room);
   /** Returns the identity that the node gives as a chat message's sender. */
   attribute = (sender) => sender.self.identity;
+  forwardsChat = true;
   route = (message, page) => (this.passes(message.sender, page, message) ? [0] : []);
 
   get people() { return [...this.pages.values()].filter(({ puppet }) => !puppet); }
@@ -31,8 +34,9 @@ export class Stage extends World {
     page.notices = new Set();
     call.subscribe(({ effects, notices }) => {
       for (const { text } of notices.queue) page.notices.add(text);
-      for (const { type, decision, message } of effects) {
+      for (const { type, decision, message, to, note } of effects) {
         if (type === "decide") page.vault.handle({ type, decision });
+        if (type === "note") page.vault.handle({ type, to, note });
         if (type === "deliverSealed") page.vault.handle({ type: "write", message });
       }
     });
@@ -93,9 +97,11 @@ export class Stage extends World {
     });
   }
 
-  #handle(page, { type, message, copies }) {
+  #handle(page, { type, message, id, copies, from, note }) {
+    if (type === "noted") page.call?.update(receiveNote, from, note);
+    if (type === "sealed") page.call?.update(settleMessage, { id, delivered: copies !== null });
     if (type === "opened") page.call?.update(receiveMessage, message);
-    for (const { payload } of copies ?? []) {
+    for (const { payload } of (this.forwardsChat && copies) || []) {
       // Every page gets every copy, since a node need not respect the reader.
       const readers = [...this.pages.values()].filter((other) => other !== page);
       for (const reader of readers) reader.vault.handle({ type: "read", from: this.attribute(page), payload });

@@ -20,6 +20,7 @@ async function deleteDuring({ office, host, guest }, text, outage) {
   await office.setOffline("home", true);
   await outage();
   await host.$eval("#messages .from button", (button) => button.click());
+  await host.click("#confirm-yes");
   await lacks(host, text);
   await office.setOffline("home", false);
   await lacks(guest, text);

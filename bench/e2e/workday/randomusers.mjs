@@ -209,7 +209,7 @@ class User {
   }
 
   async #noteSent() {
-    const settled = ".mine:not([data-delivery=pending], [data-delivery=uploading])";
+    const settled = ".mine:not([data-delivery=pending], [data-delivery=uploading], [data-delivery=failed])";
     for (const text of await messages(this.page, settled)) this.#shownAsSent.add(text);
   }
 

@@ -86,6 +86,7 @@ type Client struct {
 	rejected   bool // the last reliable packet was rejected, which explains a gap
 
 	keyMessages leaky.Bucket
+	chatNotes   leaky.Bucket
 	earlyKeys   earlyKeys
 
 	blobs      blobs
@@ -160,14 +161,16 @@ func (c *Client) charge(ch rtc.Channel, receivers, bytes int) {
 var errNoRecipients = errors.New("data: none of the recipients are in the room")
 
 func (c *Client) Publish(reliable bool, raw []byte) {
-	keys := isKeyMessage(c.p.Info(), raw)
-	switch d, err := c.accept(reliable, raw, keys); {
+	keys, note := isKeyMessage(c.p.Info(), raw), isChatNote(c.p.Info(), raw)
+	switch d, err := c.accept(reliable, raw, keys || note); {
 	case err != nil:
-		c.rejected = c.rejected || reliable && !keys
+		c.rejected = c.rejected || reliable && !keys && !note
 		c.hub.node.Refuse(rejection.Data)
 		c.hub.log.Debug("data packet rejected", "identity", c.p.Info().Identity, "err", err)
 	case keys:
 		c.publishKeyMessage(d)
+	case note:
+		c.publishChatNote(d)
 	case c.exceedsRoomLimit(d):
 		c.rejected = c.rejected || reliable && !c.p.Quirks().Has(quirks.DataReceipts)
 		c.hub.node.Refuse(rejection.Backlog)
@@ -197,10 +200,11 @@ func channelOf(d *roompb.Data) rtc.Channel {
 	return rtc.Lossy
 }
 
-func (c *Client) accept(reliable bool, raw []byte, keyMessage bool) (*roompb.Data, error) {
+// accept checks a packet against the sender's permissions, unless it is exempt from them.
+func (c *Client) accept(reliable bool, raw []byte, exempt bool) (*roompb.Data, error) {
 	info := c.p.Info()
 	// An audience can applaud although the chat is closed.
-	if !info.Permission.CanPublishData && !keyMessage && (!livekit.InAudience(info) || reactionOf(raw) == "") {
+	if !info.Permission.CanPublishData && !exempt && (!livekit.InAudience(info) || reactionOf(raw) == "") {
 		return nil, errForbidden
 	}
 	s, err := stamp(raw, sender{
@@ -211,7 +215,7 @@ func (c *Client) accept(reliable bool, raw []byte, keyMessage bool) (*roompb.Dat
 		return nil, err
 	}
 	private := len(s.Identities)+len(s.Sids) > 0
-	if private && !keyMessage && !s.Reply && info.Attributes[livekit.PrivateChatOffAttribute] != "" {
+	if private && !exempt && !s.Reply && info.Attributes[livekit.PrivateChatOffAttribute] != "" {
 		return nil, errForbidden
 	}
 	s.Packet = addRecipients(s.Packet, c.hub.identities(nil, s.Sids))

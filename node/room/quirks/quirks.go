@@ -123,6 +123,8 @@ const (
 	// StopsScreenOnMove: the built-in page stops sharing its screen when it enters another room. If the node
 	// unpublished the screen, the page would tell the user that sharing needs a host's permission.
 	StopsScreenOnMove
+	// ChatNotes: the built-in page confirms and deletes private chat messages, from its version 1.2.
+	ChatNotes
 )
 
 // ResumeSettleTime is how long a client with FragileResume takes to resume: it waits for 1 s after its offer, and the
@@ -158,6 +160,7 @@ var table = []struct {
 		return isPage(c)
 	}},
 	{PageExtensions, func(c *livekit.ClientInfo, _ bool) bool { return isPage(c) && version(c.GetVersion()) > 1 }},
+	{ChatNotes, func(c *livekit.ClientInfo, _ bool) bool { return isPage(c) && version(c.GetVersion()) >= 1.2 }},
 	{ShortResend, func(c *livekit.ClientInfo, _ bool) bool {
 		// Version 1 does not resend at all. The built-in page reports it too, and resends everything immediately.
 		return c.GetSdk() == livekit.ClientInfo_JS && !strings.HasPrefix(c.GetVersion(), "1.")

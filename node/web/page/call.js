@@ -1,6 +1,7 @@
 // @ts-check
 // One call, from the click on Join to its end. It connects the client, the devices and the window to the call's state,
 // and carries out the state's effects. It decides nothing.
+import { deleteOwnMessage } from "./client/chathistory.js";
 import { Attribute } from "./client/messages.js";
 import { Session } from "./client/session.js";
 import { t } from "./i18n.js";
@@ -8,10 +9,12 @@ import { CallAudio } from "./media/audio.js";
 import { chime, playCue } from "./media/cues.js";
 import { initialCall } from "./state/call.js";
 import { CallStore } from "./state/callstore.js";
-import { receiveMessage, settleMessage } from "./state/chat.js";
+import { receiveMessage } from "./state/chat.js";
+import { deleteMessage } from "./state/chatdeletion.js";
 import { ChatFiles } from "./state/chatfiles.js";
 import { followHistory } from "./state/chathistory.js";
 import { UNNAMED } from "./state/companion.js";
+import { receiveNote, settleMessage } from "./state/delivery.js";
 import { Demo } from "./state/demo.js";
 import { Inbox } from "./state/inbox.js";
 import { followLinks } from "./state/links.js";
@@ -22,8 +25,11 @@ import { observeConnection } from "./state/problems.js";
 import { react } from "./state/reactions.js";
 import { announceArrivals, devicesChanged, roomChanged } from "./state/room.js";
 import { resumeSubtitles } from "./state/subtitles.js";
+import { keepDrafts, pendingInChat } from "./state/unsent.js";
+import { catchDrops } from "./ui/call/filedrop.js";
 import { FloatingWindow } from "./ui/call/floating.js";
 import { connectWindow, setFullScreen } from "./ui/call/window.js";
+import { confirmed } from "./ui/dialogs.js";
 import { saveFile } from "./ui/download.js";
 import { drawAfterEvent, focus } from "./ui/render.js";
 
@@ -79,6 +85,8 @@ export class Call extends CallStore {
     this.#connectSession();
     this.#connectController();
     connectWindow(this);
+    catchDrops(this);
+    keepDrafts(this);
     followLinks(this, session);
     this.subscribe((state, before) => {
       savePreferences(meeting.id, state.preferences, before.preferences);
@@ -104,7 +112,7 @@ export class Call extends CallStore {
 
   #connectSession() {
     const { session, controller } = this;
-    if (!this.state.room.keys) followHistory(this, session);
+    followHistory(this, session);
     const inbox = new Inbox(this, (topic, payload) => this.feature?.serverMessage?.(topic, payload));
     session.on = {
       event: (event) => controller.dispatch(event),
@@ -112,6 +120,7 @@ export class Call extends CallStore {
       arrivals: (joined, left) => this.update(announceArrivals, joined, left),
       packet: (packet) => inbox.receive(packet),
       decrypted: (message) => this.update(receiveMessage, message),
+      noted: (from, note) => this.update(receiveNote, from, note),
       receipt: (receipt) => this.update(settleMessage, receipt),
       measured: () => this.update((state) => {
         roomChanged(state, session.report());
@@ -139,6 +148,7 @@ export class Call extends CallStore {
       case "device": return controller.dispatch(effect.event);
       case "deliver": return session.deliver(effect.id, effect.packets);
       case "deliverSealed": return session.deliverSealed(effect.message);
+      case "note": return session.sendNote(effect.to, effect.note);
       case "decide": return session.encryption?.decide(effect.decision);
       case "attributes": return session.send({ updateMetadata: { attributes: effect.attributes } });
       case "listAll": return session.listAll();
@@ -181,10 +191,23 @@ export class Call extends CallStore {
   /** @param {string} name of a reaction */
   react(name) { react(this, this.session, name); }
 
+  /**
+   * @param {import("./state/chat.js").Message} message
+   * @param {string} room in which the user has chosen it
+   */
+  deleteMessage(message, room) {
+    return this.attempt(() => deleteMessage(this, {
+      message: this.extension.deleteMessage ?? (({ id }) => deleteOwnMessage(this.session, id)),
+      file: (id) => this.files?.store.remove(id),
+    }, message, room));
+  }
+
   /** The Leave button, for which a feature may have a question. */
-  requestLeave() {
-    if (this.feature?.leave) this.feature.leave();
-    else this.leave();
+  async requestLeave() {
+    if (this.feature?.leave) return this.feature.leave();
+    const pending = () => pendingInChat(this.state);
+    const agreed = !pending().length || await confirmed(t("leaveUnsent"), t("leaveUnsentHint"), t("leave"), pending);
+    if (agreed && !this.signal.aborted) this.leave();
   }
 
   leave() {

@@ -45,8 +45,8 @@ import { draw, focus, mount } from "./ui/render.js";
  * @property {(raised: boolean) => Promise<unknown>} [raiseHand] for tokens that cannot update their own attributes
  * @property {(value: string) => Promise<unknown>} [markCompanion] the same, for the attribute of a companion
  * @property {(call: Call) => Promise<unknown>} [startSubtitles]
- * @property {(message: {id: string, identity: string}, file?: string) => Promise<unknown>} [deleteMessage] offered to
- *   moderators; file is the ID of its attachment
+ * @property {(message: {id: string, identity: string}, file?: string) => Promise<unknown>} [deleteMessage] the user's
+ *   own, or anyone's for a moderator; file is the ID of its attachment
  */
 
 const REMEMBERED = /** @type {const} */ (["name", "room"]);

@@ -13,10 +13,11 @@ const encoder = new TextEncoder(), decoder = new TextDecoder();
  * @param {import("./outbox.js").Outgoing} message
  * @param {number} now
  */
-export function write({ id, text, file = "", to = [], toHosts = false }, now) {
+export function write({ id, text, file = "", to = [], toHosts = false, confirm = false }, now) {
   const bytes = encoder.encode(text);
   const attributes = {
     ...file && { [Attribute.CHAT_FILE]: file }, ...toHosts && { [Attribute.CHAT_TO_HOSTS]: "true" },
+    ...confirm && { [Attribute.CHAT_CONFIRM]: "true" },
   };
   const packets = [{
     streamHeader: {
@@ -97,6 +98,7 @@ export class Reader {
     return this.once({
       id: header.streamId, from, text, timestamp: header.timestamp, edited: edit, readers,
       file: header.attributes[Attribute.CHAT_FILE], toHosts: header.attributes[Attribute.CHAT_TO_HOSTS] === "true",
+      confirm: readers > 0 && header.attributes[Attribute.CHAT_CONFIRM] === "true",
     });
   }
 
@@ -110,7 +112,8 @@ export class Reader {
 
   once(m) {
     const key = `${m.from}/${m.id}`;
-    if (m.id && this.seen.has(key) && !m.edited) return null;
+    // A copy that asks for a confirmation again shows that the last one was lost.
+    if (m.id && this.seen.has(key) && !m.edited && !m.confirm) return null;
     this.seen.add(key);
     return m.text.trim() ? m : null;
   }

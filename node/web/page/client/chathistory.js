@@ -31,3 +31,18 @@ export async function loadHistory(session, signal) {
   }
   return null;
 }
+
+/**
+ * Deletes one of the user's messages to everyone, outside the meeting service. It tries each node once.
+ * @param {Access} session
+ * @param {string} id
+ */
+export async function deleteOwnMessage({ bases, token }, id) {
+  for (const base of bases) {
+    const response = await fetch(new URL(`/rtc/chat?${new URLSearchParams({ id })}`, base), {
+      method: "DELETE", headers: { Authorization: `Bearer ${token}` }, signal: AbortSignal.timeout(REQUEST_TIMEOUT),
+    }).catch(() => undefined);
+    if (response?.ok) return;
+  }
+  throw Object.assign(new Error("no node has deleted the message"), { kind: "deleteFailed" });
+}

@@ -11,13 +11,13 @@ export const Attribute = {
   SIGN_IN: "maille.signin", ROLE: "maille.role", GUEST: "maille.guest", NAME: "maille.name",
   ATTENDANCE: "maille.attendance", AFFILIATION: "maille.affiliation", ENCRYPTED: "maille.encrypted",
   KEY_VERSION: "maille.key_version", PRIVATE_CHAT_OFF: "maille.private_chat_off", SIDELINED: "maille.sidelined",
-  CHAT_FILE: "maille.file", CHAT_TO_HOSTS: "maille.to_hosts",
+  CHAT_FILE: "maille.file", CHAT_TO_HOSTS: "maille.to_hosts", CHAT_CONFIRM: "maille.confirm",
 };
 
 export const Topic = {
-  CHAT: "lk.chat", KEYS: "maille.keys", SEALED_CHAT: "maille.sealed_chat", TRANSCRIPTION: "maille.transcription",
-  DATA_LOSS: "maille.data_loss", CHAT_DELETED: "maille.chat.deleted", GROUPS: "maille.groups", POLLS: "maille.polls",
-  NOTICES: "maille.notices",
+  CHAT: "lk.chat", CHAT_NOTE: "maille.chat.note", KEYS: "maille.keys", SEALED_CHAT: "maille.sealed_chat",
+  TRANSCRIPTION: "maille.transcription", DATA_LOSS: "maille.data_loss", CHAT_DELETED: "maille.chat.deleted",
+  GROUPS: "maille.groups", POLLS: "maille.polls", NOTICES: "maille.notices",
 };
 
 /** livekit.LeaveRequest.Action */
@@ -478,6 +478,7 @@ const ParticipantPermissionTable = new Message([
  * @property {number} clientProtocol
  * @property {number[]} capabilities
  * @property {string} node
+ * @property {boolean} chatNotes
  */
 const ParticipantInfoTable = new Message([
   [1, "sid", STRING], [2, "identity", STRING], [3, "state", INT32], [4, "tracks", TrackInfoTable, REPEATED],
@@ -485,7 +486,7 @@ const ParticipantInfoTable = new Message([
   [11, "permission", ParticipantPermissionTable], [12, "region", STRING], [13, "isPublisher", BOOL],
   [14, "kind", INT32], [15, "attributes", STRING, MAP], [16, "disconnectReason", INT32], [17, "joinedAtMs", INT64],
   [18, "kindDetails", INT32, REPEATED], [20, "clientProtocol", INT32], [21, "capabilities", INT32, REPEATED],
-  [1000, "node", STRING],
+  [1000, "node", STRING], [1001, "chatNotes", BOOL],
 ]);
 
 /**
@@ -1090,6 +1091,18 @@ const KeyOrderReceiptTable = new Message([
 ]);
 
 /**
+ * @typedef {object} ChatNote
+ * @property {string[]} received
+ * @property {string[]} retracted
+ * @property {string[]} erased
+ * @property {Uint8Array} addressee
+ */
+const ChatNoteTable = new Message([
+  [1, "received", STRING, REPEATED], [2, "retracted", STRING, REPEATED], [3, "erased", STRING, REPEATED],
+  [4, "addressee", BYTES],
+]);
+
+/**
  * @typedef {object} KeyMessage
  * @property {KeyStamp} [stamp]
  * @property {KeyHello} [hello]
@@ -1102,12 +1115,14 @@ const KeyOrderReceiptTable = new Message([
  * @property {KeyFarewell} [farewell]
  * @property {KeyOrder} [order]
  * @property {KeyOrderReceipt} [orderReceipt]
+ * @property {ChatNote} [note]
  */
 const KeyMessageTable = new Message([
   [1, "stamp", KeyStampTable], [2, "hello", KeyHelloTable, ONEOF], [3, "epoch", KeyEpochTable, ONEOF],
   [4, "welcome", KeyWelcomeTable, ONEOF], [5, "chat", SealedChatTable, ONEOF], [6, "card", KeyCardTable, ONEOF],
   [7, "list", KeyListTable, ONEOF], [8, "receipt", KeyReceiptTable, ONEOF], [9, "farewell", KeyFarewellTable, ONEOF],
   [10, "order", KeyOrderTable, ONEOF], [11, "orderReceipt", KeyOrderReceiptTable, ONEOF],
+  [12, "note", ChatNoteTable, ONEOF],
 ]);
 
 /** @typedef {import("./protobuf.js").Init<SignalRequest>} SignalRequestInit */

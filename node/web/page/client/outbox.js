@@ -9,6 +9,7 @@
  * @property {{identity: string, name: string, key?: string}[]} [to] the readers of a private message, with their
  *   keys in an end-to-end encrypted meeting
  * @property {boolean} [toHosts] they are all the hosts and co-hosts
+ * @property {boolean} [confirm] the readers' pages are asked to confirm each copy
  *
  * @typedef {object} Entry
  * @property {string} id

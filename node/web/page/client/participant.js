@@ -21,6 +21,7 @@ import { Attribute, Kind, Source } from "./messages.js";
  * @property {boolean} external
  * @property {boolean} interpreter of sign language
  * @property {string} companion in a meeting room: the identity of the participant with its audio, or "true"; else ""
+ * @property {boolean} confirms their client confirms a private message, and deletes it on request
  * @property {string} webinar "audience" or "presenter", or "" outside a webinar
  * @property {number} hand when the hand was raised, in Unix ms, or 0
  * @property {Record<string, string>} attributes
@@ -60,6 +61,9 @@ export function participantOf(info, known, encrypted = false) {
     external: trusted[Attribute.AFFILIATION] === "external",
     interpreter: trusted[Attribute.INTERPRETER] === "true",
     companion: attributes[Attribute.COMPANION] ?? "",
+    // Only a meeting's participants may answer while they cannot write.
+    confirms: Boolean(info.chatNotes)
+      && (Attribute.SEAT in trusted || (maySendData({ permission }) && mayWritePrivately({ attributes }))),
     webinar: attributes[Attribute.WEBINAR] ?? "",
     hand: (raised.length <= DATE_LENGTH_LIMIT && Date.parse(raised)) || 0,
     speaking: known?.speaking ?? false, level: known?.level ?? 0, quality: known?.quality ?? "",
@@ -82,10 +86,17 @@ export function mayPublish({ permission }, source) {
   return canPublish && (!sources.length || sources.includes(source)); // an empty list allows all
 }
 
-/** @param {Participant} participant */
+/**
+ * Returns what all identities of one person have in common. The meeting service gives each tab its own, and a new one
+ * after a departure, but signs into each a pseudonym of the account or the browser.
+ * @param {string} identity
+ */
+export const personOf = (identity) => identity.replace(/^(?:host|user|guest)-([a-z2-7]{16})-\w+$/, "person/$1");
+
+/** @param {Pick<Participant, "permission">} participant */
 export const maySendData = ({ permission }) => permission?.canPublishData ?? true;
 
-/** @param {Participant} participant */
+/** @param {Pick<Participant, "attributes">} participant */
 export const mayWritePrivately = ({ attributes }) => !attributes[Attribute.PRIVATE_CHAT_OFF];
 
 /** @param {Participant} participant */

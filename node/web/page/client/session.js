@@ -2,6 +2,7 @@
 // One participant's stay in a room: it makes each attempt to join or resume that its owner asks for, and handles the
 // node's messages. It knows nothing of the page, so the load probe and the connection test use it alone.
 import { platform } from "../browser/platform.js";
+import { notePacket } from "./chatnote.js";
 import { DataLine } from "./data.js";
 import { DecoderWatch } from "./decoders.js";
 import { NODE_FAILURES } from "./failures.js";
@@ -18,6 +19,7 @@ import { Stats, worst } from "./stats.js";
 import { Subscriptions } from "./subscriptions.js";
 import { Watchdog } from "./watchdog.js";
 
+/** @import { Note, Peer } from "./chatnote.js" */
 /** @import { DataPacket, DataPacketInit, JoinResponse, SignalRequestInit, SignalResponse } from "./messages.js" */
 /** @import { Participant, Quality } from "./participant.js" */
 /** @import { Prepared } from "./preparation.js" */
@@ -54,6 +56,7 @@ import { Watchdog } from "./watchdog.js";
  * @property {(packet: DataPacket) => void} packet
  * @property {(receipt: import("./outbox.js").Receipt) => void} receipt for a message that deliver has accepted
  * @property {(message: import("./encryption/sealedchat.js").Opened) => void} decrypted a chat message
+ * @property {(from: Peer, note: Note) => void} noted its signature is valid; other meetings get notes as packets
  * @property {() => void} measured the statistics are new
  */
 
@@ -122,7 +125,7 @@ export class Session {
     /** @type {Handlers} */
     this.on = {
       event: ignore, changed: ignore, arrivals: ignore, packet: ignore, receipt: ignore, decrypted: ignore,
-      measured: ignore, ...on,
+      noted: ignore, measured: ignore, ...on,
     };
     this.data = new DataLine((/** @type {DataPacket} */ packet) => {
       const usable = encryption?.filter(packet) ?? true;
@@ -145,6 +148,7 @@ export class Session {
       sealed: (id, packets) =>
         (packets ? this.#enqueue(id, packets) : this.on.receipt({ id, delivered: false })),
       opened: (message) => this.on.decrypted(message),
+      noted: (from, note) => this.on.noted(from, note),
       changed: () => this.on.changed(),
       keyframe: () => this.publications.requestKeyframes(),
       failed: () => this.on.event({ type: "dismissed", why: { kind: "encryptionFailed" } }),
@@ -228,6 +232,16 @@ export class Session {
    * @param {import("./outbox.js").Outgoing} message
    */
   deliverSealed(message) { this.encryption?.write(message); }
+
+  /**
+   * Sends a note about private messages, which may get lost.
+   * @param {Peer} to
+   * @param {Note} note
+   */
+  sendNote(to, note) {
+    if (this.encryption) this.encryption.note(to, note);
+    else this.data.sendUnnumbered(notePacket(to, note));
+  }
 
   /**
    * @param {string} id

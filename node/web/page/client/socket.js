@@ -19,7 +19,7 @@ export class Refused extends Error {
 // query returns the parameters of /rtc (LiveKit signalling, version 0).
 export function query(token, region, resume) {
   const q = new URLSearchParams({
-    access_token: token, auto_subscribe: "0", adaptive_stream: "1", protocol: String(PROTOCOL), version: "1.1.0", other_sdks: "maille-page",
+    access_token: token, auto_subscribe: "0", adaptive_stream: "1", protocol: String(PROTOCOL), version: "1.2.0", other_sdks: "maille-page",
     page_messages: "1", // for a media node of v1.4.0
   });
   // Nodes move a session to another node only for clients that accept a new DTLS certificate. Others have to rejoin.

@@ -1,10 +1,13 @@
 // @ts-check
 // The state of a call, and the pure step that changes it. Each part has a module with its type and its transitions.
 import { initialChat, reconcileChat } from "./chat.js";
+import { reconcileNotes } from "./chatnotes.js";
 import { reconcileComposer } from "./composer.js";
 import { initialCompanion, reconcileCompanion } from "./companion.js";
+import { reconcileDelivery } from "./delivery.js";
 import { initialKeys, reconcileKeys } from "./encryption.js";
 import { announceHands } from "./hands.js";
+import { initialNamesakes, reconcileNamesakes } from "./namesakes.js";
 import { initialNotices, reconcileNotices } from "./notices.js";
 import { initialPeople, reconcilePeople } from "./people.js";
 import { announcePrivacy } from "./privacy.js";
@@ -18,6 +21,7 @@ import { announcePresenter, initialStage, reconcileStage } from "./stage.js";
 import { next } from "./store.js";
 import { initialSubtitles, reconcileSubtitles } from "./subtitles.js";
 import { reconcileTransfers } from "./transfers.js";
+import { reconcileUnsent } from "./unsent.js";
 import { anticipateSizes, reconcileSizes } from "./videosizes.js";
 
 /**
@@ -38,6 +42,8 @@ import { anticipateSizes, reconcileSizes } from "./videosizes.js";
  * @property {{lowering: boolean, floorGivenAt: number}} floor lowering is set while the user's last request was to
  *   lower their hand
  * @property {import("./chat.js").Chat} chat
+ * @property {import("./drafts.js").Drafts} drafts the composer's, and the unsent messages
+ * @property {import("./namesakes.js").Namesakes} namesakes
  * @property {import("./encryption.js").Keys} keys
  * @property {import("./notices.js").Notices} notices
  * @property {import("./problems.js").Problems} problems
@@ -75,6 +81,7 @@ import { anticipateSizes, reconcileSizes } from "./videosizes.js";
  * @typedef {{type: "device", event: import("./model/model.js").Event}
  *   | {type: "deliver", id: string, packets: object[]}
  *   | {type: "deliverSealed", message: import("../client/outbox.js").Outgoing}
+ *   | {type: "note"} & import("./chatnotes.js").Queued
  *   | {type: "decide", decision: import("../client/encryption/orders.js").Decision}
  *   | {type: "attributes", attributes: Record<string, string>}
  *   | {type: "watch" | "listAll" | "takeAudio" | "chime" | "resumeSubtitles"}
@@ -103,7 +110,8 @@ export const initialCall = (start, viaService = false) => ({
   },
   companion: initialCompanion(start.preferences, viaService),
   panel: "", cameraMenuOpen: false, floor: { lowering: false, floorGivenAt: -Infinity }, links: new Map(),
-  chat: initialChat(), notices: initialNotices(), problems: initialProblems(), people: initialPeople(),
+  chat: initialChat(), drafts: {}, namesakes: initialNamesakes(),
+  notices: initialNotices(), problems: initialProblems(), people: initialPeople(),
   stage: initialStage(), reactions: initialReactions(), subtitles: initialSubtitles(),
   spokenLanguage: initialSpokenLanguage(), roomMicrophone: initialRoomMicrophone(), keys: initialKeys(),
 });
@@ -117,7 +125,8 @@ const RECONCILERS = [
   reconcileCompanion, remindOfSpeakerMute,
   reconcileChat, announcePrivacy, reconcileSubtitles, reconcileSpokenLanguage, reconcileRoomMicrophone, reconcileStage,
   reconcileSizes, reconcilePeople, announceHands, announcePresenter, announceUnseenCamera, reconcileReactions,
-  reconcileKeys, reconcileComposer, reconcileTransfers, reconcileNotices,
+  reconcileKeys, reconcileNamesakes, reconcileDelivery, reconcileNotes, reconcileComposer, reconcileTransfers,
+  reconcileUnsent, reconcileNotices,
 ];
 
 /**

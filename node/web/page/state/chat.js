@@ -1,11 +1,15 @@
 // @ts-check
-// The chat: its messages, and what is unread. composer.js has what the user is writing, and transfers.js the files.
+// The chat: its messages, and what is unread. composer.js has what the user is writing, delivery.js how it reaches its
+// readers, and transfers.js the files.
 import { readAttachment } from "../client/attachment.js";
-import { write } from "../client/chat.js";
+import { personOf } from "../client/participant.js";
 import { t } from "../i18n.js";
-import { emit, isDue } from "./effects.js";
+import { queueNote } from "./chatnotes.js";
+import { namesOf } from "./chattext.js";
+import { isDue } from "./effects.js";
 import { isUnchecked } from "./encryption.js";
 import { marksOf } from "./names.js";
+import { tagOf, tagged } from "./namesakes.js";
 import { announce, cue, notify, withdraw } from "./notices.js";
 
 /** @import { CallState } from "./call.js" */
@@ -19,11 +23,12 @@ import { announce, cue, notify, withdraw } from "./notices.js";
  * @property {string} [file] describes an attachment
  * @property {number} [readers] how many a private message has, and otherwise 0
  * @property {boolean} [toHosts] the sender's claim
+ * @property {boolean} [confirm] the sender waits for a confirmation. In an encrypted meeting, every private one does.
  * @property {import("../client/encryption/members.js").Keyed} [author] who has signed it, in an encrypted meeting
  *
  * @typedef {object} Privacy who has a private message
  * @property {boolean} hosts it is for the hosts and co-hosts
- * @property {{identity: string, name: string, key?: string}[]} to the readers of the user's own message
+ * @property {import("./delivery.js").Reader[]} to the readers of the user's own message
  * @property {number} others the further readers of a received one
  *
  * @typedef {object} Message
@@ -31,14 +36,22 @@ import { announce, cue, notify, withdraw } from "./notices.js";
  * @property {string} id
  * @property {string} from "" for an announcement
  * @property {string} name of the sender, who may have left
+ * @property {string} [tag] see namesakes.js
  * @property {string} marks the sender's roles
  * @property {string} text
  * @property {number} timestamp on the node's clock, in Unix ms
  * @property {boolean} edited
  * @property {boolean} mine
- * @property {"uploading" | "pending" | "sent" | "failed" | ""} delivery "" unless it is the user's
+ * @property {Delivery | ""} delivery "" unless it is the user's
+ * @property {Origin} [origin] of one that the user has written in this tab
+ * @property {import("./delivery.js").Retry} [retry] while a private one is repeated
  * @property {Privacy} [privacy] absent for a message to everyone
  * @property {import("../client/attachment.js").Attachment} [file]
+ *
+ * @typedef {"uploading" | "pending" | "unconfirmed" | "sent" | "forwarded" | "failed"} Delivery a private message is
+ *   unconfirmed while a reader is late, and forwarded if a reader's client cannot confirm.
+ *   A failed one may have arrived.
+ * @typedef {{room: string, recipient: import("./composer.js").Recipient, fileName: string}} Origin
  *
  * @typedef {object} Chat
  * @property {Message[]} messages the oldest first
@@ -46,7 +59,12 @@ import { announce, cue, notify, withdraw } from "./notices.js";
  * @property {ReadonlySet<string>} deleted keys; a copy from the history can arrive later
  * @property {{message: Incoming, timeout: number}[]} unattributed messages whose sender is not in the roster yet
  * @property {number} unnumbered counts the messages without an ID
- * @property {string} draft
+ * @property {ReadonlyMap<string, string | undefined>} confirmed the private messages that the page has shown, by key,
+ *   each with its author's key in an encrypted meeting
+ * @property {import("./delivery.js").Retraction[]} retractions
+ * @property {import("./chatnotes.js").Queued[]} notes
+ * @property {number} notedAt when the last note was sent
+ * @property {boolean} dropping the user drags a file over the call
  * @property {File | null} attachment of the draft
  * @property {number | null} fileLimit in bytes: 0 if the user cannot send files, and null if they cannot get any either
  * @property {ReadonlyMap<string, import("./transfers.js").Transfer>} transfers by the key of their message
@@ -55,6 +73,8 @@ import { announce, cue, notify, withdraw } from "./notices.js";
 
 /** Older messages leave the page. */
 const MESSAGE_LIMIT = 500;
+/** The deleted and the confirmed messages that are remembered, far beyond the time in which a copy can follow. */
+const KEY_LIMIT = 2000;
 /** In characters: how much of a message a notice shows. */
 const EXCERPT_LENGTH = 80;
 /** In ms. A message can overtake the update that names its sender. */
@@ -62,18 +82,22 @@ const SENDER_TIMEOUT = 1000;
 
 /** @returns {Chat} */
 export const initialChat = () => ({
-  messages: [], unread: [], deleted: new Set(), unattributed: [], unnumbered: 0, draft: "", attachment: null,
-  fileLimit: null, transfers: new Map(), fetched: new Map(),
+  messages: [], unread: [], deleted: new Set(), unattributed: [], unnumbered: 0, confirmed: new Map(), retractions: [],
+  notes: [], notedAt: -Infinity, dropping: false, attachment: null, fileLimit: null,
+  transfers: new Map(), fetched: new Map(),
 });
 
 /** @param {{id: string, from: string}} message */
 export const keyOf = ({ id, from }) => `${from}/${id}`;
 
 /** @param {Message} message */
-export const isUnderway = ({ delivery }) => delivery === "uploading" || delivery === "pending";
+export const isUnderway = ({ delivery }) => ["uploading", "pending", "unconfirmed"].includes(delivery);
+
+/** @param {Message} message */
+export const isUnsent = (message) => isUnderway(message) || message.delivery === "failed";
 
 /** @param {string} key of a message, whose notice goes when it is deleted */
-const topicOf = (key) => `chat/${key}`;
+export const topicOf = (key) => `chat/${key}`;
 
 /**
  * @param {CallState} state
@@ -85,40 +109,31 @@ export function amendMessage({ chat }, key, changes) {
 }
 
 /**
- * Has one of the user's messages delivered, to the readers that it was written for.
- * @param {CallState} state
- * @param {Message} message
- */
-export function deliver(state, { id, text, file, privacy }) {
-  const outgoing = {
-    id, text, ...file && { file: JSON.stringify(file) }, ...privacy && { to: privacy.to, toHosts: privacy.hosts },
-  };
-  if (state.room.keys) emit(state, { type: "deliverSealed", message: outgoing });
-  else emit(state, { type: "deliver", id, packets: write(outgoing, state.serverTime) });
-}
-
-/**
- * A node accepts a private message even if its readers have just left.
- * @param {CallState} state
- * @param {import("../client/outbox.js").Receipt} receipt for one of the user's messages
- */
-export function settleMessage(state, { id, delivered }) {
-  const { chat, room } = state, message = chat.messages.find((other) => other.mine && other.id === id);
-  if (!message) return;
-  const sent = delivered && (message.privacy?.to.some(({ identity }) => room.participants.has(identity)) ?? true);
-  amendMessage(state, message.key, { delivery: sent ? "sent" : "failed" });
-  if (!sent && message.privacy) notify(state, t("privateNotSent"), { important: true });
-}
-
-/**
  * Adds a message from the room.
  * @param {CallState} state
  * @param {Incoming} message
  */
 export function receiveMessage(state, message) {
   const { chat, room } = state;
-  if (room.participants.has(message.from) || !message.from) return show(state, message);
+  if (room.participants.has(message.from) || !message.from) return accept(state, message);
   chat.unattributed = [...chat.unattributed, { message, timeout: state.now + SENDER_TIMEOUT }].slice(-MESSAGE_LIMIT);
+}
+
+/**
+ * Shows a private message once, and confirms each copy of it.
+ * @param {CallState} state
+ * @param {Incoming} incoming
+ */
+function accept(state, incoming) {
+  const { chat } = state, { id, from, readers, confirm, author } = incoming, key = keyOf(incoming);
+  if (!id || !from || !readers || !(confirm || author)) return show(state, incoming);
+  if (!chat.confirmed.has(key)) {
+    if (chat.deleted.has(key) || chat.messages.some((known) => known.key === key)) return;
+    show(state, incoming);
+    chat.confirmed = new Map([...chat.confirmed, /** @type {const} */ ([key, author?.key])].slice(-KEY_LIMIT));
+  }
+  // Another key may have used the ID first, and then this message is not the one that is shown.
+  if (chat.confirmed.get(key) === author?.key) queueNote(state, { identity: from, key: author?.key }, "received", id);
 }
 
 /**
@@ -144,7 +159,7 @@ function show(state, { id, from, text, edited = false, file, readers = 0, toHost
     });
   }
   if (mine) return;
-  const name = author?.name ?? sender?.name ?? from, topic = topicOf(key);
+  const name = tagged({ name: author?.name ?? sender?.name ?? from, tag: tagOf(state, from) }), topic = topicOf(key);
   if (panel !== "chat" || state.window.hidden) cue(state, "message");
   if (panel === "chat") announce(state, t(privacy ? "saidPrivately" : "said", { name, text }), { topic, polite: true });
   // The screen may be shared, or projected in a room.
@@ -160,7 +175,7 @@ function show(state, { id, from, text, edited = false, file, readers = 0, toHost
 export function insert({ chat, panel }, message, position = chat.messages.length) {
   const { messages, unread } = chat;
   const all = [...messages.slice(0, position), message, ...messages.slice(position)];
-  const oldest = all.length > MESSAGE_LIMIT ? all.find((other) => !isUnderway(other)) : undefined;
+  const oldest = all.length > MESSAGE_LIMIT ? all.find((other) => !isUnsent(other)) : undefined;
   chat.messages = all.filter((other) => other !== oldest);
   if (panel !== "chat" && !message.mine) chat.unread = [...unread, message.key].slice(-MESSAGE_LIMIT);
 }
@@ -180,12 +195,6 @@ export function addAnnouncement(state, announcement) {
 }
 
 /**
- * The meeting service gives each tab of a user its own identity, and a new one after they have left.
- * @param {string} identity
- */
-const userOf = (identity) => identity.replace(/^(?:host|user|guest)-([a-z2-7]{16})-\w+$/, "$1");
-
-/**
  * Adds the earlier messages that the page lacks, each at its time, without a notice.
  * @param {CallState} state
  * @param {import("../client/chathistory.js").History} history
@@ -193,12 +202,16 @@ const userOf = (identity) => identity.replace(/^(?:host|user|guest)-([a-z2-7]{16
 export function mergeHistory(state, { messages, deleted = [] }) {
   const { chat, room } = state;
   for (const message of deleted) removeMessage(state, message);
+  if (room.keys) return; // a message in the clear could be the node's invention
+  const failed =
+    new Set(chat.messages.filter(({ delivery, privacy }) => delivery === "failed" && !privacy).map(({ key }) => key));
   const known = new Set(chat.messages.map(({ key }) => key));
   for (const { id, identity: from, name = from, role, text = "", file, sent_ms: timestamp } of messages) {
     const key = keyOf({ id, from });
+    if (failed.has(key)) amendMessage(state, key, { delivery: "sent" }); // only its receipt was lost
     if (known.has(key) || chat.deleted.has(key) || !text.trim()) continue;
     known.add(key);
-    const sender = room.participants.get(from), mine = userOf(from) === userOf(room.self.identity);
+    const sender = room.participants.get(from), mine = personOf(from) === personOf(room.self.identity);
     const later = chat.messages.findIndex((message) => message.timestamp > timestamp);
     insert(state, {
       key, id, from, name: sender?.shortName ?? name, marks: marksOf(sender ?? { role }), text, timestamp, mine,
@@ -208,28 +221,46 @@ export function mergeHistory(state, { messages, deleted = [] }) {
 }
 
 /**
- * Removes a message that a moderator has deleted, and its notice.
+ * Removes a message that its author or a moderator has deleted, and its notice.
  * @param {CallState} state
  * @param {{id: string, from: string}} message
  */
 export function removeMessage(state, message) {
   const { chat } = state, key = keyOf(message);
   if (chat.deleted.has(key)) return;
-  chat.deleted = new Set(chat.deleted).add(key);
+  chat.deleted = new Set([...chat.deleted, key].slice(-KEY_LIMIT));
   chat.messages = chat.messages.filter((other) => other.key !== key);
   chat.unread = chat.unread.filter((other) => other !== key);
   withdraw(state, topicOf(key));
 }
 
 /**
- * Empties the chat for another room. The draft stays, and downloads continue.
+ * Stops the delivery of one of the user's messages, which stays until they have decided about it.
+ * @param {Message} message
+ * @returns {Message}
+ */
+export function abandoned(message) {
+  const { privacy } = message;
+  const to = privacy?.to.map((reader) =>
+    ({ ...reader, status: reader.status === "awaited" ? "missed" : reader.status }));
+  return { ...message, delivery: "failed", retry: undefined, privacy: privacy && to && { ...privacy, to } };
+}
+
+/**
+ * Empties the chat for another room. Downloads continue, and the user's unsent messages stay, with their files.
  * @param {CallState} state
  */
 export function clearChat(state) {
-  const { messages, draft, attachment, fileLimit, transfers, fetched } = state.chat;
-  const unsent = messages.some(({ delivery }) => delivery !== "" && delivery !== "sent");
-  if (unsent) notify(state, t("chatLeftBehind"), { important: true });
-  state.chat = { ...initialChat(), draft, attachment, fileLimit, transfers, fetched };
+  const { messages, retractions, attachment, fileLimit, transfers, fetched } = state.chat;
+  const unsent = messages.filter(isUnsent);
+  const keepers = retractions.flatMap(({ readers }) => readers);
+  if (unsent.length) notify(state, t("chatLeftBehind"), { important: true });
+  if (keepers.length) notify(state, t("privateNotDeleted", namesOf(keepers)), { important: true });
+  const stopped = new Map(transfers);
+  for (const [key, { source: content, ...transfer }] of transfers) {
+    if (content) stopped.set(key, { ...transfer, status: "done", problem: "", content });
+  }
+  state.chat = { ...initialChat(), messages: unsent.map(abandoned), attachment, fileLimit, transfers: stopped, fetched };
 }
 
 /** @param {CallState} state */
@@ -238,6 +269,6 @@ export function reconcileChat(state) {
   const ready = chat.unattributed
     .filter(({ message, timeout }) => room.participants.has(message.from) || isDue(state, timeout));
   chat.unattributed = chat.unattributed.filter((entry) => !ready.includes(entry));
-  for (const { message } of ready) show(state, message);
+  for (const { message } of ready) accept(state, message);
   if (state.panel === "chat" && chat.unread.length) chat.unread = [];
 }

@@ -11,13 +11,14 @@ import { mergeHistory } from "./chat.js";
 const JOIN_PAUSES = [0, 2000], REJOIN_PAUSES = [0, 2000, 4000, 8000];
 
 /**
- * Loads the history for each new session. A resumed one gets what it has missed from the room.
+ * Loads the history for each new session. A resumed one gets what it has missed from the room. In an encrypted
+ * meeting, the history only has the deletions, which concern no page that has just entered.
  * @param {CallStore} call
  * @param {Session} session
  */
 export function followHistory(call, session) {
   call.subscribe(({ entered, room }, before) => {
-    if (!entered || (before.entered && room.self.sid === before.room.self.sid)) return;
+    if (!entered || (before.entered && room.self.sid === before.room.self.sid) || (room.keys && !before.entered)) return;
     load(call, session, room.self.sid, before.entered ? REJOIN_PAUSES : JOIN_PAUSES);
   });
 }

@@ -1,8 +1,10 @@
 // @ts-check
 // Turns the data packets of a room into transitions.
 import { Reader } from "../client/chat.js";
+import { readNote } from "../client/chatnote.js";
 import { Topic } from "../client/messages.js";
 import { receiveMessage, removeMessage } from "./chat.js";
+import { receiveNote } from "./delivery.js";
 import { addTotals, readReaction, showReaction } from "./reactions.js";
 import { addSegments, setTranscription } from "./subtitles.js";
 import { readStatus } from "./transcript.js";
@@ -32,6 +34,8 @@ export class Inbox {
     const call = this.#call, { participantIdentity: from, user, transcription } = packet;
     const message = this.#chat.read(packet);
     if (message) return call.update(receiveMessage, message);
+    const note = readNote(packet);
+    if (note) return call.update(receiveNote, { identity: from }, note);
     if (transcription) {
       return call.update(addSegments, transcription.transcribedParticipantIdentity, transcription.segments);
     }

@@ -2,7 +2,8 @@
 // The uploads and downloads of the chat's files. chatfiles.js carries out those that this state lists.
 import { cleanName } from "../client/attachment.js";
 import { t } from "../i18n.js";
-import { amendMessage, deliver, settleMessage } from "./chat.js";
+import { amendMessage, isUnsent } from "./chat.js";
+import { deliver, judgeReaders, sessionOf } from "./delivery.js";
 import { announce, notify } from "./notices.js";
 
 /** @import { Attachment } from "../client/attachment.js" */
@@ -11,7 +12,6 @@ import { announce, notify } from "./notices.js";
 /**
  * @typedef {object} Transfer
  * @property {File} [source] of an upload
- * @property {string} [recipient] the composer's, when the user sent it
  * @property {Attachment} [attachment] absent until an upload has finished
  * @property {"running" | "failed" | "done"} status a running one may be waiting for its turn
  * @property {number} percent
@@ -60,8 +60,7 @@ export function enableFiles({ chat }, sizeLimit) {
  */
 export function startUpload(state, key, source) {
   amendMessage(state, key, { delivery: "uploading" });
-  const recipient = state.chat.transfers.get(key)?.recipient ?? state.preferences.chatRecipient;
-  change(state, key, { ...STARTED, source, recipient });
+  change(state, key, { ...STARTED, source });
 }
 
 /**
@@ -73,12 +72,12 @@ export function uploaded(state, key, attachment) {
   const content = state.chat.transfers.get(key)?.source, message = state.chat.messages.find((m) => m.key === key);
   if (!content || !message) return;
   // A co-host can have lost their role during the upload.
-  const { participants } = state.room, to = message.privacy?.to
-    .filter(({ identity }) => !message.privacy?.hosts || participants.get(identity)?.role);
-  const changes = { file: attachment, privacy: message.privacy && to && { ...message.privacy, to } };
+  const { privacy } = message;
+  const to = privacy?.to.filter(({ identity }) => !privacy.hosts || sessionOf(state.room, identity)?.role !== "");
+  const changes = { file: attachment, privacy: privacy && to?.length ? { ...privacy, to } : privacy };
   amendMessage(state, key, { ...changes, delivery: "pending" });
   change(state, key, { status: "done", source: undefined, attachment, content });
-  if (to?.length === 0) return settleMessage(state, { id: message.id, delivered: false });
+  if (to?.length === 0) return judgeReaders(state, message, () => "missed");
   deliver(state, { ...message, ...changes });
   announce(state, t("fileUploaded", { name: attachment.name }), { polite: true });
 }
@@ -115,18 +114,12 @@ export function transferFailed(state, key, problem) {
 }
 
 /**
- * A cancelled upload takes its message along, whose text returns to an empty composer with the same recipient.
  * @param {CallState} state
  * @param {string} key
  */
 export function cancelTransfer(state, key) {
-  const { chat } = state, { source, attachment, recipient } = chat.transfers.get(key) ?? {};
-  const text = chat.messages.find((message) => message.key === key)?.text ?? "";
   // A preview must not start again by itself.
-  change(state, key, attachment ? { status: "failed", problem: "", save: false } : null);
-  if (!source) return;
-  chat.messages = chat.messages.filter((message) => message.key !== key);
-  if (text !== cleanName(source.name) && recipient === state.preferences.chatRecipient) chat.draft ||= text;
+  change(state, key, state.chat.transfers.get(key)?.attachment ? { status: "failed", problem: "", save: false } : null);
 }
 
 /**
@@ -139,9 +132,10 @@ export function reconcileTransfers(state, before) {
   const unchanged = messages === before.chat.messages && transfers === before.chat.transfers && panel === before.panel;
   if (chat.fileLimit === null || unchanged) return;
   const images = messages.filter(({ file }) => file?.image && file.size <= PREVIEW_SIZE_LIMIT).slice(-PREVIEW_LIMIT);
-  const shown = new Set(messages.map(({ key }) => key)), previewed = new Set(images.map(({ key }) => key));
-  for (const [key, { source, save }] of transfers) {
-    const needed = source ? shown.has(key) : previewed.has(key) || (save && !chat.deleted.has(key));
+  const unsent = new Set(messages.filter(isUnsent).map(({ key }) => key));
+  const previewed = new Set(images.map(({ key }) => key));
+  for (const [key, { save }] of transfers) {
+    const needed = unsent.has(key) || previewed.has(key) || (save && !chat.deleted.has(key));
     if (!needed) change(state, key, null);
   }
   if (panel !== "chat" || preferences.lowBandwidth) return;

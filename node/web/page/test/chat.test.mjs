@@ -5,8 +5,9 @@ import { write } from "../client/chat.js";
 import { decodeData, encodeData, Topic } from "../client/messages.js";
 import { Outbox } from "../client/outbox.js";
 import { t } from "../i18n.js";
-import { mergeHistory, settleMessage } from "../state/chat.js";
-import { editDraft, excessOf, sendDraft } from "../state/composer.js";
+import { mergeHistory } from "../state/chat.js";
+import { draftOf, editDraft, excessOf, sendDraft } from "../state/composer.js";
+import { settleMessage } from "../state/delivery.js";
 import { Inbox } from "../state/inbox.js";
 import { openPanel } from "../state/panels.js";
 import { parts } from "../ui/weblinks.js";
@@ -114,31 +115,31 @@ test("a newcomer's message waits for their name in a small meeting too", () => {
 test("the user's message is pending until its receipt, and a refused draft stays", () => {
   const { call, say, lines } = chat();
   say("1", " Hello ");
-  assert.deepEqual([lines(), call.state.chat.draft], [["me: Hello pending"], ""]);
+  assert.deepEqual([lines(), draftOf(call.state).text], [["me: Hello pending"], ""]);
   assert.deepEqual(call.take("deliver"),
     [{ type: "deliver", id: "1", packets: write({ id: "1", text: "Hello" }, EPOCH + call.now) }]);
   call.update(settleMessage, { id: "1", delivered: true });
   assert.deepEqual(lines(), ["me: Hello sent"]);
   say("2", "x".repeat(8001));
-  assert.equal(call.state.chat.draft.length, 8001);
+  assert.equal(draftOf(call.state).text.length, 8001);
   for (let i = 0; i <= 20; i++) say(`queued-${i}`, `Message ${i}`);
-  assert.deepEqual([call.take("deliver").length, call.state.chat.draft, call.notices],
+  assert.deepEqual([call.take("deliver").length, draftOf(call.state).text, call.notices],
     [20, "Message 20", [t("chatNotSent")]]);
   call.change("me", { permission: { canPublishData: false } });
   say("3", "Forbidden");
-  assert.deepEqual([call.take("deliver"), call.state.chat.draft, call.notices.at(-1)],
+  assert.deepEqual([call.take("deliver"), draftOf(call.state).text, call.notices.at(-1)],
     [[], "Forbidden", t("chatForbidden")]);
 });
 
-test("another room starts with an empty chat, and says that a message was left behind", () => {
+test("another room starts with only the unsent messages, and says so", () => {
   const { call, hear, say, lines } = chat();
   hear("ada", "1", "In the main room");
   say("2", "Too late");
   call.update(settleMessage, { id: "2", delivered: false });
   call.join(info("me", { sid: "PA_2" }), ["ada"], { name: "group" });
-  assert.deepEqual([lines(), call.state.chat.unread, call.notices], [[], [], [t("chatLeftBehind")]]);
+  assert.deepEqual([lines(), call.state.chat.unread, call.notices], [["me: Too late failed"], [], [t("chatLeftBehind")]]);
   hear("ada", "1", "In the group");
-  assert.deepEqual(lines(), ["ada: In the group"]);
+  assert.deepEqual(lines(), ["me: Too late failed", "ada: In the group"]);
 });
 
 test("the page keeps the last 500 messages", () => {

@@ -9,9 +9,9 @@ import { Pacer } from "../client/pacer.js";
 import { t } from "../i18n.js";
 import { receiveMessage, removeMessage } from "../state/chat.js";
 import { ChatFiles } from "../state/chatfiles.js";
-import { attachFile, chooseRecipient, editDraft, sendDraft } from "../state/composer.js";
+import { attachFile, cancelUpload, chooseRecipient, draftOf, editDraft, sendDraft } from "../state/composer.js";
 import { openPanel } from "../state/panels.js";
-import { cancelTransfer, requestFile, startUpload } from "../state/transfers.js";
+import { requestFile, startUpload } from "../state/transfers.js";
 import { seeded } from "../../../../bench/e2e/lib/random.mjs";
 import { TestCall, info } from "../../../../bench/e2e/test/pagecall.mjs";
 
@@ -107,17 +107,17 @@ test("an image is fetched once the chat is open, and dropped with its message", 
 });
 
 test("an upload that is cancelled or left in another room sends nothing, and leaves nothing", async () => {
-  for (const [interrupt, draft] of [
-    [(call) => call.update(cancelTransfer, "me/1"), "The budget"],
-    [(call) => call.join(info("me", { sid: "PA_2" }), ["bob"], { name: "group" }), ""],
+  for (const [interrupt, draft, kept] of [
+    [(call) => call.update(cancelUpload, "me/1"), "The budget", []],
+    [(call) => call.join(info("me", { sid: "PA_2" }), ["bob"], { name: "group" }), "", ["failed"]],
   ]) {
     const store = new Store(), { call, idle, send } = user(store);
     store.before = (offset) => offset > 0 && interrupt(call);
     call.update(editDraft, "The budget");
     send(new File([TEXT], "a.pdf"));
     await idle();
-    assert.deepEqual([call.take("deliver"), call.state.chat.messages, store.files.size, call.state.chat.draft],
-      [[], [], 0, draft]);
+    const deliveries = call.state.chat.messages.map(({ delivery }) => delivery);
+    assert.deepEqual([call.take("deliver"), deliveries, store.files.size, draftOf(call.state).text], [[], kept, 0, draft]);
   }
 });
 
@@ -143,8 +143,8 @@ test("an upload's text and key stay with the readers that it was written for", a
   call.update(editDraft, "secret");
   send(file);
   call.update(chooseRecipient, "everyone");
-  call.update(cancelTransfer, "me/1");
-  assert.equal(call.state.chat.draft, "");
+  call.update(cancelUpload, "me/1");
+  assert.equal(draftOf(call.state).text, "");
 
   call.update(chooseRecipient, "hosts");
   call.update(attachFile, file);

@@ -8,7 +8,7 @@ import { startCall } from "../../../meet/page/test/meetcall.mjs";
 import { NO_KEY } from "../client/encryption/status.js";
 import { Roster } from "../client/roster.js";
 import { receiveMessage } from "../state/chat.js";
-import { chooseRecipient, editDraft, sendDraft } from "../state/composer.js";
+import { chooseRecipient, draftOf, editDraft, sendDraft } from "../state/composer.js";
 import { confirmCode } from "../state/encryption.js";
 import { TestCall, info } from "../../../../bench/e2e/test/pagecall.mjs";
 
@@ -73,7 +73,7 @@ test("a private message is bound to its reader's key, and is not sent to one tha
   confirm(call);
   for (const keys of [statusOf("ada", "me"), statusOf("ada", "me", "bob-2")]) {
     call.report({ keys });
-    assert.deepEqual([send(), call.state.chat.draft], [[], "secret"]);
+    assert.deepEqual([send(), draftOf(call.state).text], [[], "secret"]);
   }
   confirm(call);
   assert.deepEqual(send(), ["bob-2"]);

@@ -6,11 +6,11 @@ import { DataLine } from "../client/data.js";
 import { ParticipantState, decodeData, encodeData } from "../client/messages.js";
 import { Outbox } from "../client/outbox.js";
 import { t } from "../i18n.js";
-import { settleMessage } from "../state/chat.js";
 import { chatAsText, describePrivacy } from "../state/chattext.js";
 import {
-  chooseRecipient, editDraft, recipientProblem, sendDraft, writeTo,
+  chooseRecipient, draftOf, editDraft, recipientProblem, sendDraft, writeTo,
 } from "../state/composer.js";
+import { settleMessage } from "../state/delivery.js";
 import { Inbox } from "../state/inbox.js";
 import { TestCall, info } from "../../../../bench/e2e/test/pagecall.mjs";
 
@@ -51,7 +51,7 @@ test("a private draft never goes to everyone, whatever keeps it from its reader"
     const call = new TestCall(["ada", info("bob", HOST)]);
     call.update(chooseRecipient, recipient);
     happen(call);
-    assert.deepEqual([say(call, "secret"), call.state.chat.draft, recipientProblem(call.state)],
+    assert.deepEqual([say(call, "secret"), draftOf(call.state).text, recipientProblem(call.state)],
       [[], "secret", problem]);
   }
 });
@@ -62,7 +62,7 @@ test("a private message whose reader has left before the receipt is not shown as
   say(call, "1");
   call.change("ada", { state: ParticipantState.DISCONNECTED });
   call.update(settleMessage, { id: "1", delivered: true });
-  assert.deepEqual([call.state.chat.messages[0].delivery, call.notices], ["failed", [t("privateNotSent")]]);
+  assert.deepEqual([call.state.chat.messages[0].delivery, call.notices], ["failed", [t("privateNotSent", { names: "ada" })]]);
 });
 
 test("when private messages are turned off, those are given up, and never repeated", () => {

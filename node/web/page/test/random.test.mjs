@@ -46,7 +46,7 @@ function actions(call, random) {
   const element = (id) => elementsOf(callView(call)).find(({ props }) => props.id === id).props;
   return {
     click() {
-      const buttons = elementsOf(callView(call))
+      const buttons = elementsOf(callView(call)).filter(({ props }) => props["aria-haspopup"] !== "dialog")
         .filter(({ tag, props, shown }) => tag === "button" && shown && props.onclick && !OUTSIDE.includes(props.id));
       random.pick(buttons).props.onclick();
     },

@@ -4,6 +4,7 @@
 import { Topic } from "../messages.js";
 import { NO_KEY } from "./status.js";
 
+/** @import { Note, Peer } from "../chatnote.js" */
 /** @import { DataPacket, DataPacketInit } from "../messages.js" */
 /** @import { Input, Output, Start } from "./worker.js" */
 
@@ -12,6 +13,7 @@ import { NO_KEY } from "./status.js";
  * @property {(packet: DataPacketInit) => void} send a message of the key agreement, which may get lost
  * @property {(id: string, packets: DataPacketInit[] | null) => void} sealed a chat message; null if it cannot be sent
  * @property {(message: import("./sealedchat.js").Opened) => void} opened a chat message
+ * @property {(from: Peer, note: Note) => void} noted
  * @property {() => void} changed status or missed
  * @property {() => void} keyframe the videos that the page sends need one
  * @property {() => void} failed the worker has stopped, so nothing is sent or played any more
@@ -99,6 +101,7 @@ export class Encryption {
     }
     if (!current && output.type !== "status") return undefined; // an earlier room's list was in use until now
     if (output.type === "opened") return on?.opened(output.message);
+    if (output.type === "noted") return on?.noted(output.from, output.note);
     if (output.type === "keys") {
       return on?.send({ destinationIdentities: output.to, user: { topic: Topic.KEYS, payload: output.payload } });
     }
@@ -204,6 +207,12 @@ export class Encryption {
 
   /** @param {import("../outbox.js").Outgoing} message */
   write(message) { this.#post({ type: "write", message }); }
+
+  /**
+   * @param {Peer} to
+   * @param {Note} note
+   */
+  note(to, note) { this.#post({ type: "note", to, note }); }
 
   /**
    * @param {DataPacket} packet

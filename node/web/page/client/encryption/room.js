@@ -6,6 +6,7 @@ import { Cards } from "./cards.js";
 import { Keyring } from "./keyring.js";
 import { Orders } from "./orders.js";
 import { SealedChat } from "./sealedchat.js";
+import { SignedNotes } from "./signednotes.js";
 import { listsOf } from "./status.js";
 import { contextOf, sign, verify, versionOf } from "./wire.js";
 
@@ -76,6 +77,7 @@ export class Room {
     this.#agreement = new Agreement(party);
     this.#orders = new Orders(party, call.ledger);
     this.#cards = new Cards(party);
+    this.notes = new SignedNotes(party);
     this.chat = new SealedChat(party, cipher, this.#cards, {
       sealed: (id, copies) => report({ type: "sealed", id, copies }),
       opened: (message) => report({ type: "opened", message }), missed: () => report({ type: "missed" }),
@@ -150,6 +152,7 @@ export class Room {
     await this.#agreement.tick(now());
     await this.#reportChanges();
     if (!this.#closed) await this.chat.flush(this.#connected, now());
+    if (!this.#closed) await this.notes.flush();
   }
 
   /**
@@ -167,6 +170,10 @@ export class Room {
     if (!signed || this.#closed) return undefined;
     const { signer, message } = signed;
     if (message.card) return this.#cards.receive(from, signer, message.card, now());
+    if (message.note) {
+      const noted = this.notes.read(from, signer, message.note);
+      return noted ? this.#report({ type: "noted", ...noted }) : undefined;
+    }
     if (!message.order && !message.orderReceipt) return this.#agreement.receive(from, signer, message, now());
     const receipt = this.#orders.receive(from, signer, message, now());
     this.#review();

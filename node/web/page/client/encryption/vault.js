@@ -7,6 +7,8 @@ import { newLedger } from "./orders.js";
 import { Room } from "./room.js";
 import { NO_KEY } from "./status.js";
 
+/** @import { Note, Peer } from "../chatnote.js" */
+
 /**
  * @typedef {{type: "room", name: string, self: import("./members.js").Named, presence: import("./room.js").Presence}
  *   | {type: "departed", identity: string, removed: boolean}
@@ -14,11 +16,13 @@ import { NO_KEY } from "./status.js";
  *   | {type: "compare", on: boolean}
  *   | {type: "keys", from: string, payload: Uint8Array}
  *   | {type: "write", message: import("../outbox.js").Outgoing}
+ *   | {type: "note", to: Peer, note: Note}
  *   | {type: "read", from: string, payload: Uint8Array}} Command from is the node's word
  *
  * @typedef {{type: "keys", payload: Uint8Array, to: string[]}
  *   | {type: "sealed", id: string, copies: import("./sealedchat.js").Copy[] | null}
  *   | {type: "opened", message: import("./sealedchat.js").Opened}
+ *   | {type: "noted", from: Peer, note: Note}
  *   | {type: "missed"}
  *   | {type: "status", status: import("./status.js").Status}} Report
  */
@@ -57,6 +61,7 @@ export class Vault {
       case "compare": return room?.compare(command.on);
       case "keys": return room?.receive(command.from, command.payload);
       case "write": return room?.chat.write(command.message, now);
+      case "note": return room?.notes.write(command.to, command.note);
       case "read": return room?.chat.receive(command.from, command.payload, now);
     }
   }

@@ -3,6 +3,7 @@
 import { isSmallImage } from "../../browser/imagefile.js";
 import { cleanName } from "../../client/attachment.js";
 import { fileSize, t } from "../../i18n.js";
+import { cancelUpload } from "../../state/composer.js";
 import { cancelTransfer, requestFile, startUpload } from "../../state/transfers.js";
 import { h } from "../elements.js";
 import { box, icon } from "../widgets.js";
@@ -50,8 +51,9 @@ export function fileView(call, { key, file }) {
   /** @type {(id: string, label: string, onclick: () => void) => import("../elements.js").View} */
   const action = (id, label, onclick) =>
     h("button", { key: id, type: "button", "aria-label": t("actionOn", { action: label, name }), onclick }, label);
+  const cancel = () => call.update(source ? cancelUpload : cancelTransfer, key);
   // Cancel and Download are one element, which keeps the focus.
-  const main = running || source ? action("main", t("cancel"), () => call.update(cancelTransfer, key))
+  const main = running || source ? action("main", t("cancel"), cancel)
     : file && fileLimit !== null && action("main", t("fileDownload"), () => call.update(requestFile, key, file));
   return box("file",
     content && file?.image && imagePreview(content, name),

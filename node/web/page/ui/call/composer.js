@@ -3,13 +3,14 @@
 import { maySendData, mayWritePrivately } from "../../client/participant.js";
 import { fileSize, language, t } from "../../i18n.js";
 import {
-  attachFile, chooseRecipient, describeDraft, detachFile, editDraft, excessOf, mayWriteTo, readersOf, recipientOf,
-  recipientProblem, sendDraft,
+  attachFiles, chatForm, chooseRecipient, describeDraft, detachFile, excessOf, isFromAnotherRoom, mayWriteTo, nameOf,
+  namesakesOfRecipient, readersOf, recipientOf, recipientProblem, sendDraft,
 } from "../../state/composer.js";
-import { notify } from "../../state/notices.js";
+import { audienceChanged } from "../../state/drafts.js";
+import { bindForm, draftNotice } from "../drafts.js";
 import { h } from "../elements.js";
 import { focus } from "../render.js";
-import { box, hint, iconButton, select } from "../widgets.js";
+import { box, button, hint, iconButton, select } from "../widgets.js";
 import { fileLabel, imagePreview } from "./chatfile.js";
 
 /** @import { Call } from "../../call.js" */
@@ -17,17 +18,22 @@ import { fileLabel, imagePreview } from "./chatfile.js";
 
 /** In participants. In a larger meeting, a private message starts in the participant list, which has a search. */
 const MENU_LIMIT = 50;
+/** More of them would push the field off a phone's screen. */
+const NAMESAKE_LIMIT = 3;
 
 /**
  * The field stays in place while the user may not write, with their draft and the focus.
  * @param {Call} call
  */
 export function composer(call) {
-  const { state } = call, { chat: { draft, attachment, fileLimit }, room: { self } } = state;
-  const allowed = maySendData(self), n = excessOf(draft.trim()), recipient = recipientOf(state);
+  const { state } = call, { chat: { attachment, fileLimit }, room: { self } } = state;
+  const form = chatForm(state), { values: draft, text } = bindForm(call, form);
+  const allowed = maySendData(self), n = excessOf(draft.text.trim()), recipient = recipientOf(state);
   const problem = allowed ? recipientProblem(state) : "";
-  const names = recipient === "hosts" && readersOf(state)?.map(({ name }) => name).join(", ");
-  const label = describeDraft(recipient);
+  const names = recipient === "hosts" && readersOf(state)?.map((reader) => nameOf(state, reader).name).join(", ");
+  const label = describeDraft(state), blocked = !allowed || problem !== "" || audienceChanged(state, form);
+  const audience = t(isFromAnotherRoom(state) ? "draftOtherRoom" : "draftOtherRecipient",
+    { to: labelOf(state, recipient) });
   /** @param {Event} event */
   const submit = (event) => {
     event.preventDefault();
@@ -42,21 +48,28 @@ export function composer(call) {
         Boolean(fileLimit) && allowed && attachButton(call)),
       hint(names && !problem ? t("readBy", { names }) : "", { id: "readers" }),
       hint(problem, { id: "recipient-problem", role: "status" }),
-      attachment && attachedFile(call, attachment),
+      problem && namesakesOfRecipient(state).slice(0, NAMESAKE_LIMIT).map(({ identity, name }) =>
+        button(t("writeInstead", nameOf(state, { identity, name })), { key: identity, class: "namesake" },
+          () => call.update(chooseRecipient, { identity, name }))),
+      draftNotice(call, form, { audience }),
+      attachment ? attachedFile(call, attachment) : draft.file && missingFile(call, draft.file),
       h("label", { for: "text", class: "quiet" }, label),
       h("textarea", {
-        id: "text", rows: 2, dir: "auto", placeholder: label, value: draft, readonly: !allowed,
-        "aria-invalid": n > 0 || null, oninput: ({ target }) => call.update(editDraft, target.value),
+        id: "text", rows: 2, dir: "auto", placeholder: label, readonly: !allowed, "aria-invalid": n > 0 || null,
+        ...text("text"),
         onkeydown: (event) => event.key === "Enter" && !event.shiftKey && !event.isComposing && submit(event),
         onpaste: (event) => paste(call, event),
       }),
-      h("button", { id: "send", type: "submit", class: "primary", "aria-disabled": !allowed || problem !== "" },
-        t("send"))),
+      h("button", { id: "send", type: "submit", class: "primary", "aria-disabled": blocked }, t("send"))),
   ];
 }
 
 /** @param {Recipient} recipient */
 const valueOf = (recipient) => (typeof recipient === "string" ? recipient : `person ${recipient.identity}`);
+
+/** @type {(state: Call["state"], recipient: Recipient) => string} */
+const labelOf = (state, recipient) =>
+  (typeof recipient === "string" ? t(`to_${recipient}`) : t("to_person", nameOf(state, recipient)));
 
 /**
  * It has the current recipient even if they are gone, because a select would otherwise show its first option.
@@ -75,8 +88,7 @@ function recipientMenu(call, current) {
   return select({
     id: "recipient", value: valueOf(current), "aria-describedby": "readers recipient-problem",
     onchange: ({ target }) => call.update(chooseRecipient, recipients.get(target.value) ?? current),
-  }, [...recipients].map(([value, recipient]) =>
-    ({ value, label: typeof recipient === "string" ? t(`to_${recipient}`) : t("to_person", recipient) })));
+  }, [...recipients].map(([value, recipient]) => ({ value, label: labelOf(call.state, recipient) })));
 }
 
 /** @param {Call} call */
@@ -95,24 +107,32 @@ function attachButton(call) {
   ];
 }
 
+/** @param {Call} call */
+const detachButton = (call) => iconButton("close", t("detachFile"), {
+  id: "detach", "data-focus-fallback": "text", onclick: () => call.update(detachFile),
+});
+
 /**
  * @param {Call} call
  * @param {File} file
  */
 const attachedFile = (call, file) =>
   h("div", { id: "attached", key: `${file.name} ${file.size} ${file.lastModified}`, class: "file" },
-    imagePreview(file, file.name),
-    box("file-row", fileLabel(file), iconButton("close", t("detachFile"), {
-      id: "detach", "data-focus-fallback": "text", onclick: () => call.update(detachFile),
-    })));
+    imagePreview(file, file.name), box("file-row", fileLabel(file), detachButton(call)));
+
+/**
+ * @param {Call} call
+ * @param {string} name of the draft's file from before a reload
+ */
+const missingFile = (call, name) => h("div", { id: "attach-again", key: "missing", class: "file" },
+  box("file-row", h("p", { class: "file-name file-problem" }, t("attachAgain", { name })), detachButton(call)));
 
 /**
  * @param {Call} call
  * @param {File[]} files
  */
 function attach(call, files) {
-  if (files.length > 1) call.update(notify, t("oneFile"), { important: true });
-  else if (files.length) call.update(attachFile, files[0]);
+  call.update(attachFiles, files);
   focus("text");
 }
 
@@ -127,17 +147,3 @@ function paste(call, event) {
   event.preventDefault();
   attach(call, [...data.files]);
 }
-
-/**
- * Returns the props of an element on which the user can drop a file.
- * @param {Call} call
- * @returns {import("../elements.js").Props}
- */
-export const dropProps = (call) => ({
-  ondragover: (event) => event.dataTransfer.types.includes("Files") && event.preventDefault(),
-  ondrop(event) {
-    if (!event.dataTransfer.files.length) return;
-    event.preventDefault();
-    attach(call, [...event.dataTransfer.files]);
-  },
-});

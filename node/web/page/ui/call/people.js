@@ -2,10 +2,11 @@
 // The participant list and its button.
 import { microphoneOff } from "../../client/participant.js";
 import { number, t } from "../../i18n.js";
-import { mayWriteTo, writeTo } from "../../state/composer.js";
+import { mayWriteTo, nameOf, writeTo } from "../../state/composer.js";
 import { seatingMarks } from "../../state/companion.js";
 import { isPinned } from "../../state/layout/pins.js";
 import { captionOf, marksOf } from "../../state/names.js";
+import { entryTagOf } from "../../state/namesakes.js";
 import { listOf, setQuery, toggleActions } from "../../state/people.js";
 import { onlyListens } from "../../state/permissions.js";
 import { hasRoomMicrophone } from "../../state/roommicrophone.js";
@@ -72,8 +73,8 @@ function list(call, name) {
       members.map((participant) => {
         const actions = actionsFor(call, participant), expanded = call.state.people.expanded === participant.identity;
         const key = keyMarkOf(call.state, participant.identity);
-        const seat = seating.get(participant.identity) ?? "";
-        const inputs = [participant, expanded, key, seat, ...actions.map(({ label }) => label)];
+        const seat = seating.get(participant.identity) ?? "", tag = entryTagOf(call.state, participant.identity);
+        const inputs = [participant, expanded, key, seat, tag, ...actions.map(({ label }) => label)];
         return memo(participant.identity, inputs, () => row(call, participant, actions, expanded, seat));
       })),
   ];
@@ -103,7 +104,8 @@ function actionsFor(call, participant) {
  * @param {string} seat with whom they sit in a meeting room, or ""
  */
 function row(call, participant, actions, expanded, seat) {
-  const { identity, sid, name, shortName, hand, speaking } = participant, toggleID = `actions-${sid}`;
+  const { identity, sid, shortName, hand, speaking } = participant, toggleID = `actions-${sid}`;
+  const { name } = nameOf(call.state, participant), tag = entryTagOf(call.state, identity);
   const muted = microphoneOff(participant) && !onlyListens(participant);
   const mine = identity === call.state.room.self.identity;
   const key = keyMarkOf(call.state, identity), keyed = key === "hasKey" || key === "keyHolder";
@@ -128,6 +130,7 @@ function row(call, participant, actions, expanded, seat) {
     avatar("span", "avatar", shortName),
     h("p", {},
       h("span", { class: "who" }, captionOf(shortName, { mine })), " ",
+      tag && [h("span", { class: "name-tag" }, tag), " "],
       h("span", { class: "mark" }, marks.join(" · ")), seat && [" ", h("span", { class: "sits-with" }, seat)],
       h("span", { class: "quiet" }, facts.join(""))),
     key && h("span", { class: ["keyed", !keyed && "missing"], title: t(key) }, icon(keyed ? "padlock" : "warning")),

@@ -36,6 +36,11 @@ export function connectWindow(call) {
     if (!document.fullscreenElement && call.state.stage.expand) call.update(expandScreen, false);
   }, { signal });
   document.addEventListener("keydown", (event) => pressShortcut(event, call.state.preferences.singleKeys), { signal });
+  // A reload keeps them, but the tab may be closing.
+  addEventListener("beforeunload", (event) => {
+    const { messages } = call.state.chat;
+    if (messages.some(({ delivery }) => delivery === "uploading" || delivery === "unconfirmed")) event.preventDefault();
+  }, { signal });
   keepAwake(signal);
   call.subscribe(({ entered, meeting, room }, before) => {
     if (!entered) return;
