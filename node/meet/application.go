@@ -31,7 +31,7 @@ var (
 
 // The fields that requests take, in lower case.
 var (
-	meetingFields  = append([]string{"title", "access", "organisers", "schedule", "encrypted"}, presetFields...)
+	meetingFields  = append([]string{"title", "access", "organisers", "schedule", "exceptions", "encrypted"}, presetFields...)
 	scheduleFields = []string{"start", "zone", "minutes", "repeat", "until"}
 )
 
@@ -120,7 +120,7 @@ func (s *Service) applicationView(m *meetpb.Meeting) map[string]any {
 		"dial_in": v.DialIn, "created": v.Created, "expires": v.Expires, "schedule": v.Schedule,
 		"owner": s.users.Get(m.Owner).GetEmail(), "organisers": organisers, "encrypted": v.Encrypted,
 		"webinar": v.Webinar, "screen_share": v.ScreenShare, "chat_history": v.ChatHistory, "chat": v.Chat,
-		"private_chat": v.PrivateChat,
+		"private_chat": v.PrivateChat, "next": v.Next, "exceptions": exceptionsOf(m),
 	}
 }
 
@@ -157,13 +157,13 @@ func (s *Service) requestedOrganisers(c *webapi.Call, scope *config.Scope) (_ fu
 	}, nil
 }
 
-// requestedChange combines the optional organisers and schedule.
-func (s *Service) requestedChange(c *webapi.Call, scope *config.Scope) (func(*meetpb.Meeting), error) {
+// requestedChange combines the optional organisers, schedule and exceptions.
+func (s *Service) requestedChange(c *webapi.Call, scope *config.Scope) (change, error) {
 	setOrganisers, err := s.requestedOrganisers(c, scope)
 	setSchedule, scheduleErr := s.requestedSchedule(c)
-	return func(m *meetpb.Meeting) {
+	return func(m *meetpb.Meeting) error {
 		setOrganisers(m)
-		setSchedule(m)
+		return setSchedule(m)
 	}, cmp.Or(err, scheduleErr)
 }
 
@@ -194,10 +194,9 @@ func (s *Service) createForUser(c *webapi.Call, scope *config.Scope) (any, error
 		return nil, errCannotOwn
 	}
 	m := &meetpb.Meeting{Owner: c.Target, Scope: scope.Name}
-	if err := cmp.Or(withPresets(c, m), s.api.Limits.WriteTo(c, m)); err != nil {
+	if err := cmp.Or(withPresets(c, m), change(m), s.api.Limits.WriteTo(c, m)); err != nil {
 		return nil, err
 	}
-	change(m)
 	if _, err := s.create(c.Ctx, m, q.creation); err != nil {
 		return nil, err
 	}
@@ -214,5 +213,5 @@ func (s *Service) updateForUser(c *webapi.Call, scope *config.Scope) (any, error
 	if err != nil {
 		return nil, err
 	}
-	return s.changedView(c, m), nil
+	return s.changedView(c, m, "seen"), nil
 }

@@ -2,41 +2,16 @@ package meet
 
 import (
 	"cmp"
-	"net/http"
 	"time"
 
 	"maille/node/meet/calendar"
 	"maille/node/meet/directory"
-	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
 	meetpb "maille/proto/meet"
 )
 
-// requestedSchedule returns the change that a request's optional schedule makes. One without a start removes the date.
-// An application's date makes the meeting an appointment, which then follows the hosts' changes too.
-func (s *Service) requestedSchedule(c *webapi.Call) (func(*meetpb.Meeting), error) {
-	var q struct{ Schedule *meetpb.Schedule }
-	if err := c.Decode(&q); err != nil || q.Schedule == nil {
-		return func(*meetpb.Meeting) {}, err
-	}
-	if q.Schedule.Start == "" {
-		return func(m *meetpb.Meeting) { m.Schedule, m.AppointmentEndS = nil, 0 }, nil
-	}
-	q.Schedule.Start = calendar.NormalStart(q.Schedule)
-	start, err := calendar.Start(q.Schedule, s.api.Now())
-	if err != nil {
-		return nil, webapi.Fail(http.StatusBadRequest, "invalid_schedule", err.Error())
-	}
-	return func(m *meetpb.Meeting) {
-		m.Schedule, m.ExpiresS = q.Schedule, max(m.ExpiresS, start.AddDate(0, 0, int(s.cfg.ExpiryDays)).Unix())
-		if c.Proved == rights.Applications || m.AppointmentEndS != 0 {
-			m.AppointmentEndS = calendar.EndS(q.Schedule, start)
-		}
-	}, nil
-}
-
-// requestedInvitation returns the change that a request's optional schedule and attendance fields make.
-func (s *Service) requestedInvitation(c *webapi.Call) (func(*meetpb.Meeting), error) {
+// requestedInvitation returns the change that a request's optional schedule, exceptions and attendance make.
+func (s *Service) requestedInvitation(c *webapi.Call) (change, error) {
 	var q struct{ Attendance *bool }
 	setSchedule, err := s.requestedSchedule(c)
 	if err := cmp.Or(err, c.Decode(&q)); err != nil {
@@ -47,11 +22,11 @@ func (s *Service) requestedInvitation(c *webapi.Call) (func(*meetpb.Meeting), er
 	if q.Attendance != nil && *q.Attendance && configured && s.api.Restricted(c.Room) {
 		return nil, webapi.ErrRestricted
 	}
-	return func(m *meetpb.Meeting) {
-		setSchedule(m)
+	return func(m *meetpb.Meeting) error {
 		if q.Attendance != nil {
 			m.Attendance = *q.Attendance
 		}
+		return setSchedule(m)
 	}, nil
 }
 

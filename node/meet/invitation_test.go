@@ -12,7 +12,7 @@ func TestMeetingOutlastsItsDate(t *testing.T) {
 		f.base += "/" + m.ID
 		f.expect("invalid_schedule", "user=host", "PATCH", `{"schedule":{"start":"tomorrow"}}`)
 		f.expect("", "user=host", "PATCH", `{"schedule":{"start":"2001-12-31T10:00","zone":"Europe/Paris","minutes":60}}`)
-		if r := f.expect("", "user=host", "PATCH", `{"title":"Budget"}`); r.Schedule == nil || r.Expires.Year() < 2002 {
+		if r := f.expect("", "user=host", "PATCH", `{"title":"Budget"}`); r.Schedule.Start == "" || r.Expires.Year() < 2002 {
 			t.Errorf("a meeting on %v expires on %v", r.Schedule, r.Expires)
 		}
 		f.expect("not_found", "", "GET /calendar", "")
@@ -30,7 +30,7 @@ func TestScheduleAsCalendarsSendIt(t *testing.T) {
 			"2001-07-02T10:00+02:00",
 		} {
 			body := `{"schedule":{"start":"` + start + `","zone":"Europe/Paris","minutes":60}}`
-			if got := f.expect("", "user=host", "PATCH", body).Schedule.GetStart(); got != "2001-07-02T10:00" {
+			if got := f.expect("", "user=host", "PATCH", body).Schedule.Start; got != "2001-07-02T10:00" {
 				t.Errorf("%s is stored as %q", start, got)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 
 	"maille/node/api"
 	"maille/node/meet/activity"
+	"maille/node/meet/calendar"
 	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
 	"maille/node/meet/webapi"
@@ -51,7 +52,14 @@ func guestPath(m *meetpb.Meeting) string { return HomePath + m.Id + "/" + direct
 // hostPath has the host key in the fragment, which browsers send to no server or proxy log.
 func hostPath(m *meetpb.Meeting) string { return guestPath(m) + "#host=" + directory.HostKey(m) }
 
-func (s *Service) expiry() time.Time { return time.Now().Add(s.linkLife()) }
+// expiry returns when a meeting that is used now expires: its lifetime starts after the occurrences that it must reach.
+func (s *Service) expiry(m *meetpb.Meeting) time.Time {
+	from := time.Now()
+	if series, err := calendar.Parse(m.Schedule); err == nil {
+		from = series.Horizon(from)
+	}
+	return from.Add(s.linkLife())
+}
 
 // creation has the fields that every request to create a meeting takes.
 type creation struct {
@@ -62,7 +70,7 @@ type creation struct {
 // create completes and stores a meeting of which only the hosts, the presets and the date are known.
 func (s *Service) create(ctx context.Context, m *meetpb.Meeting, q creation) (_ *meetpb.Meeting, err error) {
 	m.Id = directory.NewID(m.Owner, q.Encrypted)
-	m.CreatedS, m.ExpiresS = time.Now().Unix(), max(m.ExpiresS, s.expiry().Add(expirySlack).Unix())
+	m.CreatedS, m.ExpiresS = time.Now().Unix(), s.expiry(m).Add(expirySlack).Unix()
 	if m.Title, err = webapi.CleanText("title", q.Title, webapi.TitleLimit); err != nil {
 		return nil, err
 	}
@@ -138,7 +146,7 @@ func (s *Service) occupied(ctx context.Context, m *meetpb.Meeting, room string, 
 
 // postponeExpiry is called while a meeting has participants.
 func (s *Service) postponeExpiry(ctx context.Context, m *meetpb.Meeting) error {
-	expiry, now := s.expiry(), time.Now()
+	expiry, now := s.expiry(m), time.Now()
 	overruns := func(m *meetpb.Meeting) bool { return m.AppointmentEndS != 0 && m.AppointmentEndS < now.Unix() }
 	if m.ExpiresS >= expiry.Unix() && !overruns(m) || !s.deps.Raft.Quorum() {
 		return nil

@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"maille/node/meet/brand"
-	"maille/node/meet/decisions"
 	"maille/node/meet/directory"
 	"maille/node/meet/rights"
 	"maille/node/meet/signin"
@@ -89,11 +88,12 @@ func (s *Service) createOwn(c *webapi.Call) (any, error) {
 		return nil, webapi.ErrForbidden
 	}
 	var q creation
-	if err := cmp.Or(c.Decode(&q), s.api.Limits.WriteTo(c, &meetpb.Meeting{Owner: owner})); err != nil {
+	m := &meetpb.Meeting{Owner: owner}
+	setSchedule, err := s.requestedSchedule(c)
+	if err := cmp.Or(err, c.Decode(&q), s.api.Limits.WriteTo(c, m)); err != nil {
 		return nil, err
 	}
-	m := &meetpb.Meeting{Owner: owner}
-	if err := withPresets(c, m); err != nil {
+	if err := cmp.Or(withPresets(c, m), setSchedule(m)); err != nil {
 		return nil, err
 	}
 	if _, err := s.create(c.Ctx, m, q); err != nil {
@@ -106,68 +106,15 @@ func (s *Service) createOwn(c *webapi.Call) (any, error) {
 }
 
 func (s *Service) updateOwn(c *webapi.Call) (any, error) {
-	change, err := s.requestedInvitation(c)
+	setInvitation, err := s.requestedInvitation(c)
 	if err != nil {
 		return nil, err
 	}
-	m, err := s.update(c, change)
+	m, err := s.update(c, setInvitation)
 	if err != nil {
 		return nil, err
 	}
 	return s.viewFor(c, m), nil
-}
-
-// update applies the fields that a request contains, and one more change.
-func (s *Service) update(c *webapi.Call, more func(*meetpb.Meeting)) (_ *meetpb.Meeting, err error) {
-	var q struct {
-		Title, Access *string
-		Encrypted     *bool
-	}
-	if err := cmp.Or(c.Decode(&q), s.api.Limits.Write(c)); err != nil {
-		return nil, err
-	}
-	encrypted := directory.Encrypted(c.Meeting.Id)
-	if q.Encrypted != nil && *q.Encrypted != encrypted {
-		return nil, webapi.Invalid("encrypted is part of the meeting's link and cannot change; create another meeting")
-	}
-	title, access := "", c.Meeting.Access
-	if q.Title != nil {
-		if title, err = webapi.CleanText("title", *q.Title, webapi.TitleLimit); err != nil {
-			return nil, err
-		}
-	}
-	if q.Access != nil {
-		if access, err = s.parseAccess(*q.Access); err != nil {
-			return nil, err
-		}
-	}
-	presets, err := requestedPresets(c)
-	if err == nil && encrypted {
-		err = checkEncryptable(presets[decisions.AboutWebinar], presets[decisions.AboutChat])
-	}
-	if err != nil {
-		return nil, err
-	}
-	// A meeting that is running follows at once.
-	if err := s.api.Decisions.KeepAll(c.Ctx, c.Controls, s.api.Decisions.Changes(c.Controls, presets)); err != nil {
-		return nil, err
-	}
-	if access != c.Meeting.Access { // before the commit, so that the new rule disconnects nobody
-		c.Setting = directory.AccessName(access)
-		if err := s.controls.Restrict(c, decisions.AboutScreening, false); err != nil {
-			return nil, err
-		}
-	}
-	return s.api.Directory.Update(c.Ctx, c.Meeting, func(m *meetpb.Meeting) {
-		if q.Title != nil {
-			m.Title = title
-		}
-		if q.Access != nil {
-			m.Access = access
-		}
-		decisions.SetPresets(m, presets)
-		more(m)
-	})
 }
 
 func (s *Service) revokeOwn(c *webapi.Call) (any, error) {

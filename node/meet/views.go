@@ -2,6 +2,7 @@ package meet
 
 import (
 	"slices"
+	"strconv"
 	"time"
 
 	"maille/node/meet/admission"
@@ -15,29 +16,31 @@ import (
 
 // meetingView is a meeting as the page receives it.
 type meetingView struct {
-	ID         string           `json:"id"`
-	Title      string           `json:"title"`
-	Access     string           `json:"access"`
-	Path       string           `json:"path"`
-	Created    time.Time        `json:"created"`
-	Expires    time.Time        `json:"expires"`
-	DialIn     *dialInView      `json:"dial_in"`
-	Role       rights.Role      `json:"role"`
-	HostPath   string           `json:"host_path,omitempty"`
-	Pass       string           `json:"pass,omitempty"`
-	Schedule   *meetpb.Schedule `json:"schedule,omitempty"`
-	Attendance bool             `json:"attendance"`
-	Encrypted  bool             `json:"encrypted"`
+	ID         string          `json:"id"`
+	Title      string          `json:"title"`
+	Access     string          `json:"access"`
+	Path       string          `json:"path"`
+	Created    time.Time       `json:"created"`
+	Expires    time.Time       `json:"expires"`
+	DialIn     *dialInView     `json:"dial_in"`
+	Role       rights.Role     `json:"role"`
+	HostPath   string          `json:"host_path,omitempty"`
+	Pass       string          `json:"pass,omitempty"`
+	Schedule   scheduleView    `json:"schedule,omitzero"`
+	Next       *occurrenceView `json:"next"`
+	Attendance bool            `json:"attendance"`
+	Encrypted  bool            `json:"encrypted"`
 	presetsView
-	// Colleague, Listens, Admitted, Held, User and Owner describe the caller. Only hosts get the last two fields.
-	Colleague bool       `json:"colleague"`
-	Listens   bool       `json:"listens,omitempty"` // in a webinar, without the floor
-	Admitted  bool       `json:"admitted,omitempty"`
-	Held      bool       `json:"held,omitempty"`
-	User      string     `json:"user,omitempty"`
-	Owner     bool       `json:"owns"`
-	Hosts     []userView `json:"hosts,omitempty"`
-	HostLink  bool       `json:"host_link,omitempty"`
+	// Colleague, Listens, Admitted, Held, User and Owner describe the caller. Only hosts get the last three fields.
+	Colleague  bool                     `json:"colleague"`
+	Listens    bool                     `json:"listens,omitempty"` // in a webinar, without the floor
+	Admitted   bool                     `json:"admitted,omitempty"`
+	Held       bool                     `json:"held,omitempty"`
+	User       string                   `json:"user,omitempty"`
+	Owner      bool                     `json:"owns"`
+	Hosts      []userView               `json:"hosts,omitempty"`
+	HostLink   bool                     `json:"host_link,omitempty"`
+	Exceptions map[string]exceptionView `json:"exceptions,omitzero"`
 }
 
 type dialInView struct {
@@ -49,8 +52,8 @@ func (s *Service) view(m *meetpb.Meeting, role rights.Role) *meetingView {
 	v := &meetingView{
 		ID: m.Id, Title: m.Title, Access: directory.AccessName(m.Access), Path: guestPath(m), Role: role,
 		Created: time.Unix(m.CreatedS, 0).UTC(), Expires: time.Unix(s.api.Directory.Expiry(m), 0).UTC(),
-		Schedule: m.Schedule, Attendance: m.Attendance, Encrypted: directory.Encrypted(m.Id),
-		presetsView: presetsOf(s.api.Decisions.Controls(m)),
+		Schedule: scheduleOf(m), Next: nextOf(m, s.api.Now()), Attendance: m.Attendance,
+		Encrypted: directory.Encrypted(m.Id), presetsView: presetsOf(s.api.Decisions.Controls(m)),
 	}
 	if s.admission.TakesCalls(m) {
 		v.DialIn = &dialInView{s.cfg.DialInNumber, directory.PIN(m)}
@@ -69,7 +72,7 @@ func (s *Service) viewFor(c *webapi.Call, m *meetpb.Meeting) *meetingView {
 	verdict := c.Controls.Decide(c.Standing, c.Proof, s.api.Now())
 	v.Admitted, v.Held = verdict == rights.Admitted, verdict == rights.Held
 	if v.Role == rights.Host {
-		v.HostLink = m.Owner == ""
+		v.HostLink, v.Exceptions = m.Owner == "", exceptionsOf(m)
 		if directory.HasAccount(m) {
 			v.Hosts = s.hostViews(m)
 		}
@@ -95,12 +98,28 @@ func (s *Service) state(c *webapi.Call) (any, error) {
 	isRecording := func(info *livekit.EgressInfo) bool {
 		return recordings.Running(info) && !recordings.OnlyStreams(info)
 	}
-	return map[string]any{
+	state := map[string]any{
 		"meeting": s.viewFor(c, c.Meeting), "waiting": waiting, "removed": removed, "screening": decided.Screens(),
 		"locked": decided.InForce(decided.Lock), "screen_share": decided.MayShare(rights.Standing{}),
 		"webinar": decided.InForce(decided.Webinar), "chat_history": decided.InForce(decided.Chat),
 		"chat": decided.ChatMode(), "interrupted_recording": recordings.Interrupted(egress),
 		"private_chat": decided.AllowsPrivateChat(),
 		"recording":    slices.ContainsFunc(egress, isRecording), "stream": s.streams.Describe(c, egress),
-	}, nil
+	}
+	// Only the settings screen asks for these, which cost too much for every page of a call.
+	if n, err := strconv.Atoi(c.R.URL.Query().Get("occurrences")); err == nil && c.Role() == rights.Host {
+		state["occurrences"] = upcomingOf(c.Meeting, s.api.Now(), n)
+		state["participants"] = s.countParticipants(decided)
+	}
+	return state, nil
+}
+
+func (s *Service) countParticipants(c rights.Controls) int {
+	identities := make(map[string]bool)
+	for _, session := range s.api.Decisions.Sessions(c) {
+		if session.MissingMs == 0 {
+			identities[session.Identity] = true
+		}
+	}
+	return len(identities)
 }

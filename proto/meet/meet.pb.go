@@ -352,14 +352,16 @@ func (x *Meeting) GetFirstSecret() []byte {
 	return nil
 }
 
-// The date on the invitation. The link works at any time. node/meet/calendarschedule.go has the values.
+// The date on the invitation. The link works at any time. node/meet/calendar/schedule.go has the values.
 type Schedule struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Start         string                 `protobuf:"bytes,1,opt,name=start,proto3" json:"start,omitempty"`
-	Zone          string                 `protobuf:"bytes,2,opt,name=zone,proto3" json:"zone,omitempty"`
-	Minutes       uint32                 `protobuf:"varint,3,opt,name=minutes,proto3" json:"minutes,omitempty"`
-	Repeat        string                 `protobuf:"bytes,4,opt,name=repeat,proto3" json:"repeat,omitempty"`
-	Until         string                 `protobuf:"bytes,5,opt,name=until,proto3" json:"until,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Start   string                 `protobuf:"bytes,1,opt,name=start,proto3" json:"start,omitempty"`
+	Zone    string                 `protobuf:"bytes,2,opt,name=zone,proto3" json:"zone,omitempty"`
+	Minutes uint32                 `protobuf:"varint,3,opt,name=minutes,proto3" json:"minutes,omitempty"`
+	Repeat  string                 `protobuf:"bytes,4,opt,name=repeat,proto3" json:"repeat,omitempty"`
+	Until   string                 `protobuf:"bytes,5,opt,name=until,proto3" json:"until,omitempty"`
+	// Sorted by date. v1.4.0 ignores them, and keeps them unless it replaces the schedule.
+	Exceptions    []*Exception `protobuf:"bytes,6,rep,name=exceptions,proto3" json:"exceptions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -429,6 +431,74 @@ func (x *Schedule) GetUntil() string {
 	return ""
 }
 
+func (x *Schedule) GetExceptions() []*Exception {
+	if x != nil {
+		return x.Exceptions
+	}
+	return nil
+}
+
+// An occurrence of a series that is moved or cancelled.
+type Exception struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Date          string                 `protobuf:"bytes,1,opt,name=date,proto3" json:"date,omitempty"`   // on which the series has it, such as 2027-03-29
+	Start         string                 `protobuf:"bytes,2,opt,name=start,proto3" json:"start,omitempty"` // as in Schedule; empty if it is cancelled
+	Minutes       uint32                 `protobuf:"varint,3,opt,name=minutes,proto3" json:"minutes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Exception) Reset() {
+	*x = Exception{}
+	mi := &file_meet_meet_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Exception) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Exception) ProtoMessage() {}
+
+func (x *Exception) ProtoReflect() protoreflect.Message {
+	mi := &file_meet_meet_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Exception.ProtoReflect.Descriptor instead.
+func (*Exception) Descriptor() ([]byte, []int) {
+	return file_meet_meet_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Exception) GetDate() string {
+	if x != nil {
+		return x.Date
+	}
+	return ""
+}
+
+func (x *Exception) GetStart() string {
+	if x != nil {
+		return x.Start
+	}
+	return ""
+}
+
+func (x *Exception) GetMinutes() uint32 {
+	if x != nil {
+		return x.Minutes
+	}
+	return 0
+}
+
 type ChatMessage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"` // chosen by the sender
@@ -445,7 +515,7 @@ type ChatMessage struct {
 
 func (x *ChatMessage) Reset() {
 	*x = ChatMessage{}
-	mi := &file_meet_meet_proto_msgTypes[3]
+	mi := &file_meet_meet_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -457,7 +527,7 @@ func (x *ChatMessage) String() string {
 func (*ChatMessage) ProtoMessage() {}
 
 func (x *ChatMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[3]
+	mi := &file_meet_meet_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -470,7 +540,7 @@ func (x *ChatMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChatMessage.ProtoReflect.Descriptor instead.
 func (*ChatMessage) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{3}
+	return file_meet_meet_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ChatMessage) GetId() string {
@@ -542,7 +612,7 @@ type Stay struct {
 
 func (x *Stay) Reset() {
 	*x = Stay{}
-	mi := &file_meet_meet_proto_msgTypes[4]
+	mi := &file_meet_meet_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -554,7 +624,7 @@ func (x *Stay) String() string {
 func (*Stay) ProtoMessage() {}
 
 func (x *Stay) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[4]
+	mi := &file_meet_meet_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -567,7 +637,7 @@ func (x *Stay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stay.ProtoReflect.Descriptor instead.
 func (*Stay) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{4}
+	return file_meet_meet_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Stay) GetIdentity() string {
@@ -614,7 +684,7 @@ type Visit struct {
 
 func (x *Visit) Reset() {
 	*x = Visit{}
-	mi := &file_meet_meet_proto_msgTypes[5]
+	mi := &file_meet_meet_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -626,7 +696,7 @@ func (x *Visit) String() string {
 func (*Visit) ProtoMessage() {}
 
 func (x *Visit) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[5]
+	mi := &file_meet_meet_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -639,7 +709,7 @@ func (x *Visit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visit.ProtoReflect.Descriptor instead.
 func (*Visit) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{5}
+	return file_meet_meet_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Visit) GetAttendee() string {
@@ -702,7 +772,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_meet_meet_proto_msgTypes[6]
+	mi := &file_meet_meet_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -714,7 +784,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[6]
+	mi := &file_meet_meet_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -727,7 +797,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{6}
+	return file_meet_meet_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Heartbeat) GetSeenS() int64 {
@@ -755,7 +825,7 @@ type Share struct {
 
 func (x *Share) Reset() {
 	*x = Share{}
-	mi := &file_meet_meet_proto_msgTypes[7]
+	mi := &file_meet_meet_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -767,7 +837,7 @@ func (x *Share) String() string {
 func (*Share) ProtoMessage() {}
 
 func (x *Share) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[7]
+	mi := &file_meet_meet_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -780,7 +850,7 @@ func (x *Share) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Share.ProtoReflect.Descriptor instead.
 func (*Share) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{7}
+	return file_meet_meet_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Share) GetNonce() string {
@@ -812,7 +882,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_meet_meet_proto_msgTypes[8]
+	mi := &file_meet_meet_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -824,7 +894,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[8]
+	mi := &file_meet_meet_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -837,7 +907,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{8}
+	return file_meet_meet_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *User) GetName() string {
@@ -906,7 +976,7 @@ type Decision struct {
 
 func (x *Decision) Reset() {
 	*x = Decision{}
-	mi := &file_meet_meet_proto_msgTypes[9]
+	mi := &file_meet_meet_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -918,7 +988,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[9]
+	mi := &file_meet_meet_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -931,7 +1001,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{9}
+	return file_meet_meet_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Decision) GetOn() bool {
@@ -1044,7 +1114,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_meet_meet_proto_msgTypes[10]
+	mi := &file_meet_meet_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1056,7 +1126,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[10]
+	mi := &file_meet_meet_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1069,7 +1139,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{10}
+	return file_meet_meet_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Session) GetSid() string {
@@ -1108,7 +1178,7 @@ type Knock struct {
 
 func (x *Knock) Reset() {
 	*x = Knock{}
-	mi := &file_meet_meet_proto_msgTypes[11]
+	mi := &file_meet_meet_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1120,7 +1190,7 @@ func (x *Knock) String() string {
 func (*Knock) ProtoMessage() {}
 
 func (x *Knock) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[11]
+	mi := &file_meet_meet_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1133,7 +1203,7 @@ func (x *Knock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Knock.ProtoReflect.Descriptor instead.
 func (*Knock) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{11}
+	return file_meet_meet_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Knock) GetName() string {
@@ -1190,7 +1260,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_meet_meet_proto_msgTypes[12]
+	mi := &file_meet_meet_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1202,7 +1272,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[12]
+	mi := &file_meet_meet_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1215,7 +1285,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{12}
+	return file_meet_meet_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Group) GetId() string {
@@ -1262,7 +1332,7 @@ type Groups struct {
 
 func (x *Groups) Reset() {
 	*x = Groups{}
-	mi := &file_meet_meet_proto_msgTypes[13]
+	mi := &file_meet_meet_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1274,7 +1344,7 @@ func (x *Groups) String() string {
 func (*Groups) ProtoMessage() {}
 
 func (x *Groups) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[13]
+	mi := &file_meet_meet_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1287,7 +1357,7 @@ func (x *Groups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Groups.ProtoReflect.Descriptor instead.
 func (*Groups) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{13}
+	return file_meet_meet_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Groups) GetGroups() []*Group {
@@ -1379,7 +1449,7 @@ type Move struct {
 
 func (x *Move) Reset() {
 	*x = Move{}
-	mi := &file_meet_meet_proto_msgTypes[14]
+	mi := &file_meet_meet_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1391,7 +1461,7 @@ func (x *Move) String() string {
 func (*Move) ProtoMessage() {}
 
 func (x *Move) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[14]
+	mi := &file_meet_meet_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1404,7 +1474,7 @@ func (x *Move) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Move.ProtoReflect.Descriptor instead.
 func (*Move) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{14}
+	return file_meet_meet_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Move) GetGroup() string {
@@ -1468,13 +1538,20 @@ const file_meet_meet_proto_rawDesc = "" +
 	"chatClosed\x12\x19\n" +
 	"\bchat_off\x18\x14 \x01(\bR\achatOff\x12(\n" +
 	"\x10private_chat_off\x18\x15 \x01(\bR\x0eprivateChatOff\x12!\n" +
-	"\ffirst_secret\x18\x16 \x01(\fR\vfirstSecret\"|\n" +
+	"\ffirst_secret\x18\x16 \x01(\fR\vfirstSecret\"\xb4\x01\n" +
 	"\bSchedule\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\tR\x05start\x12\x12\n" +
 	"\x04zone\x18\x02 \x01(\tR\x04zone\x12\x18\n" +
 	"\aminutes\x18\x03 \x01(\rR\aminutes\x12\x16\n" +
 	"\x06repeat\x18\x04 \x01(\tR\x06repeat\x12\x14\n" +
-	"\x05until\x18\x05 \x01(\tR\x05until\"\xc2\x01\n" +
+	"\x05until\x18\x05 \x01(\tR\x05until\x126\n" +
+	"\n" +
+	"exceptions\x18\x06 \x03(\v2\x16.maille.meet.ExceptionR\n" +
+	"exceptions\"O\n" +
+	"\tException\x12\x12\n" +
+	"\x04date\x18\x01 \x01(\tR\x04date\x12\x14\n" +
+	"\x05start\x18\x02 \x01(\tR\x05start\x12\x18\n" +
+	"\aminutes\x18\x03 \x01(\rR\aminutes\"\xc2\x01\n" +
 	"\vChatMessage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x12\n" +
@@ -1593,43 +1670,45 @@ func file_meet_meet_proto_rawDescGZIP() []byte {
 }
 
 var file_meet_meet_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_meet_meet_proto_goTypes = []any{
 	(Access)(0),         // 0: maille.meet.Access
 	(*Shard)(nil),       // 1: maille.meet.Shard
 	(*Meeting)(nil),     // 2: maille.meet.Meeting
 	(*Schedule)(nil),    // 3: maille.meet.Schedule
-	(*ChatMessage)(nil), // 4: maille.meet.ChatMessage
-	(*Stay)(nil),        // 5: maille.meet.Stay
-	(*Visit)(nil),       // 6: maille.meet.Visit
-	(*Heartbeat)(nil),   // 7: maille.meet.Heartbeat
-	(*Share)(nil),       // 8: maille.meet.Share
-	(*User)(nil),        // 9: maille.meet.User
-	(*Decision)(nil),    // 10: maille.meet.Decision
-	(*Session)(nil),     // 11: maille.meet.Session
-	(*Knock)(nil),       // 12: maille.meet.Knock
-	(*Group)(nil),       // 13: maille.meet.Group
-	(*Groups)(nil),      // 14: maille.meet.Groups
-	(*Move)(nil),        // 15: maille.meet.Move
-	nil,                 // 16: maille.meet.Shard.DeletedEntry
-	nil,                 // 17: maille.meet.Groups.MembersEntry
-	nil,                 // 18: maille.meet.Groups.PartiesEntry
-	nil,                 // 19: maille.meet.Groups.InvitedEntry
+	(*Exception)(nil),   // 4: maille.meet.Exception
+	(*ChatMessage)(nil), // 5: maille.meet.ChatMessage
+	(*Stay)(nil),        // 6: maille.meet.Stay
+	(*Visit)(nil),       // 7: maille.meet.Visit
+	(*Heartbeat)(nil),   // 8: maille.meet.Heartbeat
+	(*Share)(nil),       // 9: maille.meet.Share
+	(*User)(nil),        // 10: maille.meet.User
+	(*Decision)(nil),    // 11: maille.meet.Decision
+	(*Session)(nil),     // 12: maille.meet.Session
+	(*Knock)(nil),       // 13: maille.meet.Knock
+	(*Group)(nil),       // 14: maille.meet.Group
+	(*Groups)(nil),      // 15: maille.meet.Groups
+	(*Move)(nil),        // 16: maille.meet.Move
+	nil,                 // 17: maille.meet.Shard.DeletedEntry
+	nil,                 // 18: maille.meet.Groups.MembersEntry
+	nil,                 // 19: maille.meet.Groups.PartiesEntry
+	nil,                 // 20: maille.meet.Groups.InvitedEntry
 }
 var file_meet_meet_proto_depIdxs = []int32{
 	2,  // 0: maille.meet.Shard.meetings:type_name -> maille.meet.Meeting
-	16, // 1: maille.meet.Shard.deleted:type_name -> maille.meet.Shard.DeletedEntry
+	17, // 1: maille.meet.Shard.deleted:type_name -> maille.meet.Shard.DeletedEntry
 	0,  // 2: maille.meet.Meeting.access:type_name -> maille.meet.Access
 	3,  // 3: maille.meet.Meeting.schedule:type_name -> maille.meet.Schedule
-	13, // 4: maille.meet.Groups.groups:type_name -> maille.meet.Group
-	17, // 5: maille.meet.Groups.members:type_name -> maille.meet.Groups.MembersEntry
-	18, // 6: maille.meet.Groups.parties:type_name -> maille.meet.Groups.PartiesEntry
-	19, // 7: maille.meet.Groups.invited:type_name -> maille.meet.Groups.InvitedEntry
-	8,  // [8:8] is the sub-list for method output_type
-	8,  // [8:8] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	4,  // 4: maille.meet.Schedule.exceptions:type_name -> maille.meet.Exception
+	14, // 5: maille.meet.Groups.groups:type_name -> maille.meet.Group
+	18, // 6: maille.meet.Groups.members:type_name -> maille.meet.Groups.MembersEntry
+	19, // 7: maille.meet.Groups.parties:type_name -> maille.meet.Groups.PartiesEntry
+	20, // 8: maille.meet.Groups.invited:type_name -> maille.meet.Groups.InvitedEntry
+	9,  // [9:9] is the sub-list for method output_type
+	9,  // [9:9] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_meet_meet_proto_init() }
@@ -1643,7 +1722,7 @@ func file_meet_meet_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_meet_meet_proto_rawDesc), len(file_meet_meet_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

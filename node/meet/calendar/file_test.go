@@ -51,7 +51,7 @@ func TestInvalidSchedules(t *testing.T) {
 	} {
 		s := monthlyRule()
 		change(s)
-		if _, err := Start(s, now); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ParseNew(s, now); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", want, err)
 		}
 	}

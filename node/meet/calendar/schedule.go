@@ -1,4 +1,5 @@
-// Package calendar checks a meeting's date and recurrence, and writes them as an iCalendar file (RFC 5545).
+// Package calendar checks a meeting's date and recurrence, finds its occurrences, and writes them as an iCalendar file
+// (RFC 5545).
 package calendar
 
 import (
@@ -6,7 +7,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-	_ "time/tzdata" // containers often have no zone database
 
 	meetpb "maille/proto/meet"
 )
@@ -15,9 +15,8 @@ const (
 	// startLayout is that of an HTML datetime-local field. The time is local to the schedule's zone, an IANA name.
 	startLayout  = "2006-01-02T15:04"
 	minutesLimit = 24 * 60
-	// yearsAhead limits how long a date can keep an unused meeting from expiring.
+	// yearsAhead limits the first occurrence, which catches a mistyped year.
 	yearsAhead = 2
-	zoneLimit  = 64 // bytes
 )
 
 // recurrenceRules maps each value of Schedule.Repeat to its recurrence rule. A monthly meeting keeps its weekday.
@@ -25,88 +24,68 @@ var recurrenceRules = map[string]string{
 	"": "", "weekdays": "FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR", "weekly": "FREQ=WEEKLY", "fortnightly": "FREQ=WEEKLY;INTERVAL=2", "monthly": "FREQ=MONTHLY;BYDAY=",
 }
 
-func zoneOf(s *meetpb.Schedule) (*time.Location, error) {
-	zone, err := time.LoadLocation(s.Zone[:min(len(s.Zone), zoneLimit)])
-	if err != nil || s.Zone == "" || s.Zone == "Local" || zone.String() != s.Zone {
-		return nil, errors.New("zone must be a time zone such as Europe/Paris")
-	}
-	return zone, nil
-}
-
-// NormalStart converts a start as calendars send it, with seconds or with an offset from UTC. Only startLayout is
-// stored, because Start reads no other. Any other start is left for Start to judge.
-func NormalStart(s *meetpb.Schedule) string {
-	zone, err := zoneOf(s)
-	if err != nil {
-		return s.Start
-	}
-	for _, rest := range []string{"", ":05", "Z07:00", ":05Z07:00"} { // seconds may have a fraction
-		if start, err := time.ParseInLocation(startLayout+rest, strings.Replace(s.Start, " ", "T", 1),
-			zone); err == nil {
-			return start.In(zone).Format(startLayout)
+// NormalStart converts a start as calendars send it, with seconds or with an offset from UTC, to the schedule's zone.
+// Only startLayout is stored, because Parse reads no other. Any other start is left for Parse to judge.
+func NormalStart(s *meetpb.Schedule, start string) string {
+	text := strings.Replace(start, " ", "T", 1)
+	for _, seconds := range []string{"", ":05"} { // they may have a fraction
+		if wall, err := time.Parse(startLayout+seconds, text); err == nil {
+			return wall.Format(startLayout)
+		}
+		if t, err := time.Parse(startLayout+seconds+"Z07:00", text); err == nil {
+			if zone, err := loadZone(s.GetZone()); err == nil {
+				return t.In(zone).Format(startLayout)
+			}
 		}
 	}
-	return s.Start
+	return start
 }
 
-// Start checks a schedule, and returns its first occurrence.
-func Start(s *meetpb.Schedule, now time.Time) (time.Time, error) {
-	zone, err := zoneOf(s)
+// Series is a valid schedule. A meeting that does not repeat is a series of one occurrence.
+//
+// Its wall-clock times are in UTC, where every day has 24 hours. Only instant applies the zone.
+type Series struct {
+	schedule *meetpb.Schedule
+	zone     *time.Location
+	first    time.Time // wall clock
+	limit    time.Time // the wall-clock midnight after the last day, if the series has one
+}
+
+var (
+	errStart   = fmt.Errorf("start must be a local time such as 2027-03-22T10:00, at most %d years ahead", yearsAhead)
+	errMinutes = fmt.Errorf("minutes must be from 1 to %d", minutesLimit)
+)
+
+// Parse reads a stored schedule, and fails for nil. The Series refers to it, and changes its exceptions in place.
+func Parse(s *meetpb.Schedule) (Series, error) {
+	zone, err := loadZone(s.GetZone())
 	if err != nil {
-		return time.Time{}, err
+		return Series{}, err
 	}
-	start, err := time.ParseInLocation(startLayout, s.Start, zone)
+	first, err := time.Parse(startLayout, s.Start)
+	lastDay, _ := time.Parse(time.DateOnly, s.Until) // anything else is then before the start
+	series := Series{s, zone, first, lastDay.Add(day)}
 	_, known := recurrenceRules[s.Repeat]
 	switch {
-	case err != nil || start.Unix() < 0 || start.After(now.AddDate(yearsAhead, 0, 0)):
-		err = fmt.Errorf("start must be a local time such as 2027-03-22T10:00, at most %d years ahead", yearsAhead)
+	case err != nil || first.Unix() < 0:
+		err = errStart
 	case s.Minutes == 0 || s.Minutes > minutesLimit:
-		err = fmt.Errorf("minutes must be from 1 to %d", minutesLimit)
+		err = errMinutes
 	case !known:
 		err = errors.New("repeat must be weekdays, weekly, fortnightly, monthly or empty")
-	case s.Until != "" && lastMoment(s, zone).Before(start):
+	case s.Until != "" && !series.limit.After(first):
 		err = errors.New("until must be a date such as 2027-06-30, and not before the start")
-	case s.Repeat == "weekdays" && (start.Weekday() == time.Saturday || start.Weekday() == time.Sunday):
+	case !series.includes(first):
 		err = errors.New("a meeting on weekdays must start on one")
 	}
-	return start, err
+	return series, err
 }
 
-// EndS returns a Unix time by which the last occurrence is over, or 0 for a series without an end. start is
-// from Start.
-func EndS(s *meetpb.Schedule, start time.Time) int64 {
-	length := time.Duration(s.Minutes) * time.Minute
-	switch {
-	case s.Repeat == "":
-		return start.Add(length).Unix()
-	case s.Until != "":
-		return lastMoment(s, start.Location()).Add(length).Unix()
+// ParseNew is like Parse, for a schedule that a user has entered.
+func ParseNew(s *meetpb.Schedule, now time.Time) (Series, error) {
+	series, err := Parse(s)
+	if series.first.After(now.AddDate(yearsAhead, 0, 0)) {
+		err = errStart
 	}
-	return 0
-}
-
-// lastMoment returns the end of the day s.Until, or a time long ago if that is not a date.
-func lastMoment(s *meetpb.Schedule, zone *time.Location) time.Time {
-	day, _ := time.ParseInLocation(time.DateOnly, s.Until, zone)
-	return day.AddDate(0, 0, 1).Add(-time.Second)
-}
-
-func recurrence(s *meetpb.Schedule, start time.Time) string {
-	rule := recurrenceRules[s.Repeat]
-	if s.Repeat == "monthly" {
-		rule += weekdayOfMonth(start, start.Day() > 28) // most months have no fifth one
-	}
-	if s.Until != "" {
-		rule += ";UNTIL=" + utcStamp(lastMoment(s, start.Location()))
-	}
-	return rule
-}
-
-// weekdayOfMonth returns a value of BYDAY, such as 2TU, or -1TU for the last Tuesday.
-func weekdayOfMonth(t time.Time, last bool) string {
-	n := (t.Day() + 6) / 7
-	if last {
-		n = -1
-	}
-	return fmt.Sprint(n, strings.ToUpper(t.Weekday().String()[:2]))
+	return series, err
 }

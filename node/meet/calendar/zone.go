@@ -22,7 +22,7 @@ func observanceAt(t time.Time) observance {
 	if t.IsDST() {
 		kind = "DAYLIGHT"
 	}
-	rule := fmt.Sprintf("FREQ=YEARLY;BYMONTH=%d;BYDAY=%s", wall.Month(), weekdayOfMonth(wall, wall.AddDate(0, 0, 7).Month() != wall.Month()))
+	rule := fmt.Sprintf("FREQ=YEARLY;BYMONTH=%d;BYDAY=%s", wall.Month(), weekdayOfMonth(wall, isLastOfMonth(wall)))
 	return observance{
 		wall.Format("20060102"),
 		yearlyRule{kind, wall.Format("T150405"), wall.Format("-0700"), t.Format("-0700"), rule},

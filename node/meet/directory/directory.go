@@ -33,6 +33,10 @@ var kind = store.Kind{
 // shardLimit is the size in bytes at which a shard takes no more meetings. Room commands queue behind its writes.
 const shardLimit = store.BatchSize
 
+// exceptionShardLimit is the size in bytes at which a shard takes no more moved or cancelled occurrences. The rest is
+// kept for its other owners' meetings.
+const exceptionShardLimit = shardLimit * 3 / 4
+
 // tombstoneLife is several times the lifetime of a meeting's tokens.
 const tombstoneLife = time.Hour
 
@@ -189,40 +193,56 @@ func (d *Directory) full() bool {
 
 // Update changes a meeting and returns the result. change may be called more than once.
 func (d *Directory) Update(ctx context.Context, seen *meetpb.Meeting, change func(*meetpb.Meeting)) (*meetpb.Meeting, error) {
-	return d.update(ctx, seen, func(m *meetpb.Meeting, _ *meetpb.Shard) { change(m) })
+	return d.TryUpdate(ctx, seen, func(m *meetpb.Meeting) error {
+		change(m)
+		return nil
+	})
+}
+
+// TryUpdate is like Update, but stores nothing if change fails. No other write comes between change and the commit.
+func (d *Directory) TryUpdate(ctx context.Context, seen *meetpb.Meeting, change func(*meetpb.Meeting) error) (*meetpb.Meeting, error) {
+	return d.update(ctx, seen, func(m *meetpb.Meeting, shard *meetpb.Shard) error {
+		exceptions := len(m.Schedule.GetExceptions())
+		err := change(m)
+		if err == nil && len(m.Schedule.GetExceptions()) > exceptions && proto.Size(shard) >= exceptionShardLimit {
+			return errFull
+		}
+		return err
+	})
 }
 
 // Revoke replaces a meeting's links and PIN, and starts a new round.
 func (d *Directory) Revoke(ctx context.Context, seen *meetpb.Meeting) (*meetpb.Meeting, error) {
-	return d.update(ctx, seen, func(m *meetpb.Meeting, shard *meetpb.Shard) {
+	return d.update(ctx, seen, func(m *meetpb.Meeting, shard *meetpb.Shard) error {
 		m.Round, m.EndedS, m.FirstSecret = m.Round+1, 0, firstSecret(m)
 		rekey(m, shard)
+		return nil
 	})
 }
 
 // Delete deletes a meeting.
 func (d *Directory) Delete(ctx context.Context, seen *meetpb.Meeting) error {
-	_, err := d.update(ctx, seen, func(m *meetpb.Meeting, shard *meetpb.Shard) {
+	_, err := d.update(ctx, seen, func(m *meetpb.Meeting, shard *meetpb.Shard) error {
 		shard.Meetings = slices.DeleteFunc(shard.Meetings, func(other *meetpb.Meeting) bool { return other == m })
 		if shard.Deleted == nil {
 			shard.Deleted = make(map[string]int64)
 		}
 		shard.Deleted[m.Id] = time.Now().Add(tombstoneLife).Unix()
+		return nil
 	})
 	return err
 }
 
 // update fails with ErrNotFound if the meeting was revoked or handed over after it was seen, because the caller's
 // authority may have ended with that.
-func (d *Directory) update(ctx context.Context, seen *meetpb.Meeting, change func(*meetpb.Meeting, *meetpb.Shard)) (m *meetpb.Meeting, err error) {
+func (d *Directory) update(ctx context.Context, seen *meetpb.Meeting, change func(*meetpb.Meeting, *meetpb.Shard) error) (m *meetpb.Meeting, err error) {
 	err = d.write(ctx, ShardOf(seen.Id), func(shard *meetpb.Shard) error {
 		if m = find(shard, func(m *meetpb.Meeting) bool {
 			return m.Id == seen.Id && m.Owner == seen.Owner && slices.Equal(m.Secret, seen.Secret)
 		}); m == nil {
 			return ErrNotFound
 		}
-		change(m, shard)
-		return nil
+		return change(m, shard)
 	})
 	return m, err
 }
