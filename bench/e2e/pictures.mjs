@@ -87,7 +87,7 @@ async function hold(ctx, language) {
   await host.click("#open-settings");
   await host.fill("#schedule-start", `${new Date().toISOString().slice(0, 10)}T10:00`);
   await host.selectOption("#schedule-repeat", "weekly");
-  await host.click("#save-date");
+  await host.click("#save");
   await host.waitForSelector("#calendar-file");
   await host.$eval("#invite-link", (input) => {
     input.value = input.value.replace(location.origin, "https://meet.example.org");

@@ -74,8 +74,16 @@ async function create({ host, guest }) {
   await host.sees(".toast", host.texts.saved);
   await host.page.fill("#schedule-start", `${new Date().getFullYear() + 1}-03-22T10:00`);
   await host.press("#schedule-repeat", "End");
-  await host.press("#save-date");
+  await host.press("#save");
   await host.sees("#calendar-file");
+  await host.press("#occurrences li:first-child [id^=cancel-]");
+  await host.press("#occurrences li:nth-child(2) [id^=move-]");
+  await host.check("settings-draft", "#save-bar .unsaved");
+  await host.page.reload();
+  await host.press("#occurrences li:nth-child(2) [id^=restore-]");
+  await host.press("#save");
+  await host.sees("#save-bar:not(:has(.unsaved))");
+  await host.sees("#occurrences li:first-child", host.texts.occurrenceCancelled);
 }
 
 async function browse({ host }) {

@@ -17,8 +17,11 @@ async function invite(ctx, browser) {
   const host = ctx.host = await arrive(ctx, tested, "host", `${hostURL.toUpperCase()}).`);
   await press(host, "#open-settings", "[name=attendance]", "#save");
   await shows(host, ".toast", "aved");
-  await host.$eval("#schedule-start", (input, year) => { input.value = `${year}-03-01T10:00`; }, YEAR);
-  await press(host, "#save-date");
+  await host.$eval("#schedule-start", (input, year) => {
+    input.value = `${year}-03-01T10:00`;
+    input.dispatchEvent(new Event("input"));
+  }, YEAR);
+  await press(host, "#save");
   await shows(host, "#calendar-file");
   for (const zone of ZONES) {
     const schedule = { start: `${YEAR}-03-01T10:00`, zone, minutes: 45, repeat: "weekly", until: `${YEAR}-12-27` };

@@ -53,7 +53,7 @@ async function listMeetings(ctx) {
   await host.waitForSelector("#new-meeting");
   const cookie = (await host.context().cookies()).map(({ name, value }) => `${name}=${value}`).join("; ");
   const headers = { cookie, "content-type": "application/json" };
-  let count = await host.locator("#meetings > li").count();
+  let count = await host.locator("#meetings li").count();
   for (const size of [MEETING_LIMIT / 10, MEETING_LIMIT]) {
     // Each node allows an owner one change a second.
     for (let i = 0; count < size; i++) {
@@ -63,7 +63,7 @@ async function listMeetings(ctx) {
     }
     await measure(ctx, `a host's home page with ${size} meetings`, async () => {
       await host.reload();
-      await host.waitForSelector(`#meetings > li:nth-child(${size})`);
+      await host.locator("#meetings li").nth(size - 1).waitFor({ state: "attached" });
       await painted(host);
     });
   }

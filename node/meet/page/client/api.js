@@ -41,6 +41,8 @@ import { isEncrypted, leadsElsewhere } from "./links.js";
  * @property {{number: string, pin: string} | null} dial_in
  * @property {"host" | "cohost" | "user" | "guest"} role
  * @property {Schedule} [schedule]
+ * @property {Occurrence | null} [next] the one that is running or starts next; a v1.4.0 node omits it
+ * @property {Record<string, Exception>} [exceptions] by date, for hosts
  * @property {boolean} [webinar]
  * @property {boolean} [screen_share]
  * @property {boolean} [chat_history]
@@ -69,6 +71,17 @@ import { isEncrypted, leadsElsewhere } from "./links.js";
  * @property {number} minutes
  * @property {string} [repeat]
  * @property {string} [until]
+ */
+
+/** @typedef {{cancelled?: boolean, start?: string, minutes?: number}} Exception */
+
+/**
+ * @typedef {object} Occurrence
+ * @property {string} date on which the series has it, even if it is moved
+ * @property {string} start with the offset of the schedule's zone
+ * @property {string} end
+ * @property {boolean} [moved]
+ * @property {boolean} [cancelled]
  */
 
 /** @typedef {{id: string, name: string, email: string}} Host */

@@ -5,8 +5,18 @@ import { language, t } from "../../../web/page/i18n.js";
 /** Returns the browser's regional variant of the language, which decides the order of day and month. */
 const locale = () => navigator.languages.find((tag) => /^\w\w-\w\w$/.test(tag) && tag.startsWith(language)) ?? language;
 
+/** @type {Map<string, Intl.DateTimeFormat>} creating one takes far longer than using it */
+const dateFormats = new Map();
+
+/** @param {Intl.DateTimeFormatOptions} options */
+export function dateFormat(options) {
+  const key = locale() + JSON.stringify(options), format = dateFormats.get(key) ?? new Intl.DateTimeFormat(locale(), options);
+  dateFormats.set(key, format);
+  return format;
+}
+
 /** @param {string} time RFC 3339 */
-export const formatDate = (time) => new Date(time).toLocaleDateString(locale(), { dateStyle: "long" });
+export const formatDate = (time) => dateFormat({ dateStyle: "long" }).format(new Date(time));
 
 /** @param {string} time RFC 3339 */
 export const formatDateTime = (time) => new Date(time).toLocaleString(locale(), { dateStyle: "long", timeStyle: "short" });

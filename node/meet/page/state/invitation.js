@@ -23,10 +23,10 @@ export const formatPIN = (pin) => `${pin.replace(/\d{4}(?=\d)/g, "$&\u00a0")}\u0
  * @param {Meeting} meeting
  */
 export function invitationText(meeting) {
-  const { schedule, attendance, dial_in: phone } = meeting;
+  const { attendance, dial_in: phone } = meeting;
   return [
     `${t("invitationText", { title: titleOf(meeting) })}\n${invitationURL(meeting)}`,
-    schedule && describeSchedule(schedule),
+    describeSchedule(meeting),
     isEncrypted(meetingIn(meeting.path)) && t("invitationEncrypted"),
     attendance && t("attendanceNotice"),
     phone && `${t("dialIn")} ${phone.number}\n${t("dialPIN")} ${formatPIN(phone.pin)}`,

@@ -1,24 +1,21 @@
 // @ts-check
-// Converts a local time of any time zone, which Date cannot do.
+// The time zones from which a host chooses. Only the server converts between them.
 
-/**
- * @param {number} instant Unix ms
- * @param {string} zone
- * @returns {number} the zone's offset from UTC in ms. Swedish has the format of ISO 8601.
- */
-const offsetAt = (instant, zone) =>
-  Date.parse(`${new Date(instant).toLocaleString("sv", { timeZone: zone }).replace(" ", "T")}Z`) - instant;
+export const ownZone = () => new Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-/**
- * @param {string} local such as 2027-03-22T10:00
- * @param {string} zone an IANA name
- * @returns {number} Unix ms, or NaN if this browser does not know the zone
- */
-export function instantOf(local, zone) {
-  const asUTC = Date.parse(`${local}Z`);
-  try {
-    return asUTC - offsetAt(asUTC - offsetAt(asUTC, zone), zone); // the first offset can be from before a clock change
-  } catch {
-    return NaN;
+/** Returns the IANA names that this browser knows, by their first part, such as "Europe". */
+export function zonesByArea() {
+  /** @type {Map<string, string[]>} */
+  const areas = new Map();
+  for (const zone of Intl.supportedValuesOf("timeZone").filter((name) => name.includes("/"))) {
+    const [area] = zone.split("/");
+    areas.set(area, [...areas.get(area) ?? [], zone]);
   }
+  return areas;
 }
+
+/**
+ * The city comes first, so that typing it selects the zone.
+ * @param {string} zone
+ */
+export const zoneLabel = (zone) => zone.split("/").reverse().join(", ").replaceAll("_", " ");

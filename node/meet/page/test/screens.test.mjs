@@ -5,7 +5,6 @@ import { setImmediate as settled } from "node:timers/promises";
 import { ApiError } from "../client/api.js";
 import { MinutesEditor, addEntry, setEntry } from "../state/minuteseditor.js";
 import { Recordings } from "../state/recordings.js";
-import { Settings } from "../state/settings.js";
 import { PASSAGE_CONTROL, TranscriptEditor } from "../state/transcripteditor.js";
 import { use } from "../../../web/page/i18n.js";
 import { strings } from "../../../../bench/e2e/lib/texts.mjs";
@@ -139,18 +138,4 @@ test("a node that does not know revisions gets its own error", async () => {
   const { node, card } = await openRecordings([TRANSCRIPT]), editor = await TranscriptEditor.open(card(TRANSCRIPT));
   node.respond = () => Promise.reject(new ApiError("invalid"));
   await assert.rejects(editor.save(), { code: "revision_unsupported" });
-});
-
-test("saving the settings keeps the host link and an unsaved recurrence, but not a removed date", async () => {
-  const schedule = { start: "2027-03-22T10:00", zone: "Europe/Paris", minutes: 60, repeat: "weekly" };
-  const { node, context } = simulate([], { host_path: "/secret", schedule }), settings = new Settings(context);
-  settings.set({ repeat: "monthly" });
-  node.respond = () => ({ schedule: { ...schedule } });
-  await settings.savePresets({ chat: "off", webinar: "on" });
-  assert.deepEqual(node.changes,
-    [["", { chat: "off", webinar: true, screen_share: false, chat_history: false, private_chat: false }]]);
-  assert.equal(settings.state.repeat, "monthly");
-  node.respond = () => ({});
-  await settings.removeSchedule();
-  assert.deepEqual(settings.state, { meeting: { host_path: "/secret", schedule: undefined }, repeat: "" });
 });

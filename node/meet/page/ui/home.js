@@ -1,89 +1,103 @@
 // @ts-check
 // The home screen: creating a meeting, and the list of the user's meetings.
 import { t } from "../../../web/page/i18n.js";
-import { Feedback } from "../../../web/page/state/feedback.js";
-import { openDialog } from "../../../web/page/ui/dialogs.js";
+import { isChanged } from "../../../web/page/state/drafts.js";
+import { offerDiscard } from "../../../web/page/ui/drafts.js";
 import { h, memo } from "../../../web/page/ui/elements.js";
-import {
-  actionButton, actionForm, box, button, feedbackArea, heading, hint, icon, link, submitButton,
-} from "../../../web/page/ui/widgets.js";
+import { actionButton, box, button, heading, hint, icon, link } from "../../../web/page/ui/widgets.js";
 import { isEncrypted, meetingIn } from "../client/links.js";
 import { copy } from "../state/clipboard.js";
 import { formatDate, titleOf } from "../state/format.js";
 import { invitationURL } from "../state/invitation.js";
-import { createMeeting, listMeetings, meetNow } from "../state/meetings.js";
+import { load, meetNow, newMeetingForm, startHome } from "../state/meetings.js";
+import { describeRecurrence, describeSchedule, formatOccurrence } from "../state/schedule.js";
 import { providerLink } from "./account.js";
-import { switchField, titleAndAccess } from "./meetingfields.js";
+import { openNewMeeting } from "./newmeeting.js";
 import { screen, screenTitle, showScreen } from "./shell.js";
 
+/** @import { Feedback } from "../../../web/page/state/feedback.js" */
 /** @import { ButtonProps } from "../../../web/page/ui/widgets.js" */
 /** @import { Meeting } from "../client/api.js" */
 /** @import { Context } from "../state/context.js" */
+/** @import { Home, Section } from "../state/meetings.js" */
 
 /** @param {Context} context */
 export async function showHome(context) {
-  const meetings = await listMeetings(context.session);
+  const home = startHome(context), { session, feedback } = context;
+  await home.perform(load);
   if (context.signal.aborted) return;
   showScreen(() => screen({ id: "home", title: t("home") },
-    box("hero",
+    h("div", { class: ["hero", home.state.sections.length > 0 && "brief"] },
       box("stack", screenTitle(t("homeTitle")), h("p", { class: "lead" }, t("homeLead")),
-        box("row", firstStep(context)), hint(t("homeInvited"))),
+        box("row", firstStep(home, context)), hint(t("homeInvited"))),
       illustration()),
-    context.session.may_create || meetings.length ? meetingList(meetings, context.feedback) : features()));
+    session.may_create && unfinishedMeeting(home, context),
+    session.may_create || home.state.sections.length ? meetingList(home.state.sections, feedback) : features()));
 }
 
-/** @param {Context} context */
-function firstStep(context) {
-  const { may_create: mayCreate, provider, user, unverified } = context.session;
+/**
+ * @param {Home} home
+ * @param {Context} context
+ */
+function firstStep(home, { session, feedback }) {
+  const { may_create: mayCreate, provider, user, unverified } = session;
   if (mayCreate) {
     return box("row",
-      actionButton(context.feedback, t("meetNow"), { id: "meet-now", class: "primary large", icon: "cam" },
-        () => meetNow(context)),
-      button(t("newMeeting"), { id: "new-meeting", class: "large", icon: "add" }, () => openNewMeeting(context)));
+      actionButton(feedback, t("meetNow"), { id: "meet-now", class: "primary large", icon: "cam" },
+        () => home.perform(meetNow, session)),
+      button(t("newMeeting"), { id: "new-meeting", class: "large", icon: "add" }, () => openNewMeeting(home, session)));
   }
   if (provider && !user) return providerLink(provider);
   return h("p", { class: "alert calm" }, t(unverified ? "addressUnverified" : user ? "mayNotCreate" : "askForLink"));
 }
 
-/** @param {Context} context */
-function openNewMeeting(context) {
-  const feedback = new Feedback();
-  openDialog(t("newMeeting"), ({ close }) => actionForm(feedback, "create", (fields) => createMeeting(context, fields),
-    titleAndAccess(context.session, { title: "", access: "waiting_room" }),
-    h("div", { class: "stack", onchange: excludeOthers },
-      switchField("webinar", "webinar"), switchField("encrypted", "encrypted")),
-    feedbackArea(feedback),
-    box("row end",
-      button(t("cancel"), {}, close), submitButton(feedback, t("create"), { id: "create", class: "primary" }))));
-}
-
-/** @param {{target: HTMLInputElement, currentTarget: HTMLElement}} event of a switch, which turns the others off */
-function excludeOthers({ target, currentTarget }) {
-  for (const other of currentTarget.querySelectorAll("input")) if (other !== target) other.checked = false;
+/**
+ * Leads back to the draft of a dialog that was closed, also by a reload.
+ * @param {Home} home
+ * @param {Context} context
+ */
+function unfinishedMeeting(home, { session }) {
+  const form = newMeetingForm(home.state);
+  return isChanged(home.state, form)
+    && h("div", { id: "unfinished-meeting", class: "alert calm row spread", "data-focus-fallback": "new-meeting" },
+      h("p", {}, t("newMeetingDraft")),
+      box("row",
+        button(t("continueMeeting"), { id: "continue-meeting" }, () => openNewMeeting(home, session)),
+        button(t("discard"), { "data-draft": "discard" }, () => offerDiscard(home, form))));
 }
 
 /**
- * @param {Meeting[]} meetings
+ * @param {Section[]} sections
  * @param {Feedback} feedback
  */
-const meetingList = (meetings, feedback) => box("stack", heading("h2", t("myMeetings")), meetings.length
-  ? h("ul", { id: "meetings", class: "card", role: "list" },
-    meetings.map((meeting) => memo(meeting.id, [meeting], () => meetingRow(meeting, feedback))))
+const meetingList = (sections, feedback) => box("stack", heading("h2", t("myMeetings")), sections.length
+  ? memo("meetings", [sections], () => h("div", { id: "meetings", class: "stack" }, sections.map(({ name, meetings }) =>
+    h("div", { id: `meetings-${name}`, class: "stack tight" }, heading("h3", t(`meetings_${name}`)),
+      h("ul", { class: "card", role: "list" },
+        meetings.map((meeting) => memo(meeting.id, [JSON.stringify(meeting)], () => meetingRow(meeting, feedback))))))))
   : box("card centred", box("emblem", icon("cam")), hint(t("noMeetings"))));
+
+/** @param {Meeting} meeting */
+function dateFacts(meeting) {
+  const { schedule, next, created } = meeting;
+  if (!schedule) return [t("createdOn", { date: formatDate(created) })];
+  return next ? [next.moved && t("occurrenceMoved"), describeRecurrence(schedule)] : [describeSchedule(meeting)];
+}
 
 /**
  * @param {Meeting} meeting
  * @param {Feedback} feedback
  */
 function meetingRow(meeting, feedback) {
-  const { path, access, created } = meeting, name = titleOf(meeting), encrypted = isEncrypted(meetingIn(path));
-  const facts = [encrypted && t("encrypted"), t(`access_${access}`), t("createdOn", { date: formatDate(created) })];
+  const { path, access, next } = meeting, name = titleOf(meeting), encrypted = isEncrypted(meetingIn(path));
+  const facts = [...dateFacts(meeting), encrypted && t("encrypted"), t(`access_${access}`)];
   /** @type {(action: string, look: string, symbol?: string) => [string, ButtonProps]} */
   const labelled = (action, look, symbol) =>
     [action, { class: look, icon: symbol, title: action, "aria-label": t("actionOn", { action, name }) }];
   return h("li", {},
-    box("emblem", icon(encrypted ? "padlock" : "cam")),
-    box("lines", h("h3", {}, name), hint(facts.filter(Boolean).join(" · "))),
+    box("emblem", icon(encrypted ? "padlock" : next ? "clock" : "cam")),
+    box("lines", h("h4", {}, name), next && h("time", { datetime: next.start }, formatOccurrence(next)),
+      hint(facts.filter(Boolean).join(" · "))),
     box("row",
       button(...labelled(t("copyLink"), "copy plain compact", "copy"), () => copy(invitationURL(meeting), feedback)),
       link(...labelled(t("recordings"), "recordings plain compact", "recorder"), `${path}#recordings`),

@@ -1,47 +1,55 @@
 // @ts-check
-// A meeting's optional date and recurrence, and the form that changes them.
+// A meeting's optional date and recurrence, and the fields that change them.
 import { t } from "../../../web/page/i18n.js";
 import { h, memo } from "../../../web/page/ui/elements.js";
-import {
-  actionButton, actionForm, box, field, heading, hint, icon, select, submitButton,
-} from "../../../web/page/ui/widgets.js";
+import { box, field, icon, select } from "../../../web/page/ui/widgets.js";
 import { describeLocalStart, describeSchedule } from "../state/schedule.js";
+import { zoneLabel, zonesByArea } from "../state/zones.js";
+
+/** @import { Controls } from "../../../web/page/ui/drafts.js" */
 
 const RECURRENCES = ["", "weekdays", "weekly", "fortnightly", "monthly"];
 
-/**
- * Formatting in another time zone is too slow for every draw.
- * @param {import("../client/api.js").Meeting} meeting
- */
-export const scheduleLines = ({ schedule }) => schedule && memo("schedule", [schedule], () => {
-  const localStart = describeLocalStart(schedule);
-  return box("dial-in", icon("clock"),
-    box("lines", h("span", {}, describeSchedule(schedule)), localStart && h("strong", {}, localStart)));
-});
+/** The props of a duration's input, with the server's limit. */
+export const MINUTES_INPUT = { type: "number", min: 1, max: 1440, required: true };
+
+/** @type {Map<string, string[]> | undefined} is read when a form first needs it */
+let areas;
+
+/** @param {import("../client/api.js").Meeting} meeting */
+export function scheduleLines(meeting) {
+  const localStart = describeLocalStart(meeting.next);
+  return meeting.schedule && box("dial-in", icon("clock"),
+    box("lines", h("span", {}, describeSchedule(meeting)), localStart && h("strong", {}, localStart)));
+}
+
+/** @param {Controls} controls */
+function zoneSelect(controls) {
+  areas ??= zonesByArea();
+  const { zone } = controls.values, listed = areas.get(zone.split("/")[0])?.includes(zone) || zone === "UTC";
+  /** @param {string} value */
+  const option = (value) => h("option", { key: value, value }, zoneLabel(value));
+  return h("select", { id: "schedule-zone", ...controls.select("zone") },
+    !listed && option(zone), // browsers disagree on the names of some zones
+    option("UTC"),
+    [...areas].map(([area, zones]) => memo(area, [], () => h("optgroup", { label: area }, zones.map(option)))));
+}
 
 /**
- * @param {string} name
- * @param {import("../../../web/page/ui/elements.js").Props} props
+ * @param {Controls} controls with the fields of fieldsOfSchedule
+ * @param {{startLabel: string, detailed: boolean}} options without a date, only the start needs to be shown
  */
-const input = (name, props) => field(t(`schedule_${name}`), h("input", { id: `schedule-${name}`, name, ...props }));
-
-/** @param {import("../state/settings.js").Settings} settings */
-export function scheduleCard(settings) {
-  const { feedback } = settings.context, { meeting: { schedule }, repeat } = settings.state;
-  const recurrence = select({
-    id: "schedule-repeat", name: "repeat", value: repeat,
-    onchange: (event) => settings.set({ repeat: event.target.value }),
-  }, RECURRENCES.map((value) => ({ value, label: t(`repeat_${value || "never"}`) })));
-  return box("card stack wide", heading("h2", t("scheduleTitle")), hint(t("scheduleHint", { zone: settings.zone })),
-    actionForm(feedback, "save-date", (fields) => settings.saveSchedule(fields),
-      // A new key resets the fields to what is stored.
-      h("div", { class: "fields", key: JSON.stringify(schedule) },
-        input("start", { type: "datetime-local", defaultValue: schedule?.start, required: true }),
-        input("minutes", { type: "number", defaultValue: schedule?.minutes ?? 60, min: 1, max: 1440, required: true }),
-        field(t("schedule_repeat"), recurrence),
-        repeat && input("until", { type: "date", defaultValue: schedule?.until })),
-      box("row",
-        submitButton(feedback, t("saveDate"), { id: "save-date", class: "tonal" }),
-        schedule && actionButton(feedback, t("removeDate"), { class: "plain", "data-focus-fallback": "save-date" },
-          () => settings.removeSchedule()))));
+export function scheduleFields(controls, { startLabel, detailed }) {
+  const { start, repeat } = controls.values;
+  /** @type {(name: string, props: import("../../../web/page/ui/elements.js").Props) => ReturnType<typeof h>} */
+  const input = (name, props) => h("input", { id: `schedule-${name}`, ...props, ...controls.text(name) });
+  const recurrences = RECURRENCES.map((value) => ({ value, label: t(`repeat_${value || "never"}`) }));
+  return box("fields",
+    field(startLabel, input("start", { type: "datetime-local", required: detailed && Boolean(repeat) })),
+    detailed && [
+      field(t("schedule_minutes"), input("minutes", MINUTES_INPUT)),
+      field(t("schedule_zone"), zoneSelect(controls)),
+      field(t("schedule_repeat"), select({ id: "schedule-repeat", ...controls.select("repeat") }, recurrences)),
+      repeat && field(t("schedule_until"), input("until", { type: "date", min: start.split("T")[0] })),
+    ]);
 }

@@ -1,7 +1,6 @@
-// The page's decisions about clicks and time zones.
+// The page's decisions about clicks.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { instantOf } from "../../../meet/page/state/zones.js";
 import { ClickGuard } from "../ui/clickguard.js";
 
 const HERE = { x: 100, y: 100 }, THERE = { x: 300, y: 100 };
@@ -36,12 +35,4 @@ test("a control that the user has scrolled under the mouse takes a click at once
   for (const [control, now] of [["Karim", 1010], ["Lise", 1110], ["Anna", 1210]]) guard.see(HERE, control, now);
   assert.equal(guard.allows(HERE, { control: "Anna", count: 1 }, 1300), true);
   assert.equal(guard.allows(HERE, { control: "Paul", count: 1 }, 2000), false);
-});
-
-test("a meeting's start is converted around a clock change", () => {
-  const utc = (...args) => new Date(instantOf(...args)).toISOString().slice(0, 16);
-  assert.equal(utc("2027-03-28T01:30", "Europe/Paris"), "2027-03-28T00:30");
-  assert.equal(utc("2027-03-28T03:30", "Europe/Paris"), "2027-03-28T01:30");
-  assert.equal(utc("2027-03-22T20:00", "America/Martinique"), "2027-03-23T00:00");
-  assert.equal(instantOf("2027-03-22T10:00", "Mars/Olympus"), NaN);
 });
