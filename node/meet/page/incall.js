@@ -2,9 +2,10 @@
 // Connects a running call to what the service adds to it: the hosts' controls, groups, polls, names and invitation.
 import { Attribute, Topic } from "../../web/page/client/extension.js";
 import { t } from "../../web/page/i18n.js";
-import { notify } from "../../web/page/state/extension.js";
+import { markSplit, notify } from "../../web/page/state/extension.js";
 import { groupsAnnounced, startGroups } from "./state/groups/groups.js";
 import { groupsAreOpen } from "./state/groups/overview.js";
+import { mainRoomOf } from "./state/groups/room.js";
 import { setGroupsOpen, startModeration } from "./state/moderation.js";
 import { startNaming } from "./state/naming.js";
 import { pendingOf } from "./state/pending.js";
@@ -34,7 +35,10 @@ export function serveCall(context, call, renamed) {
   const polls = connectPolls(context, call, () => groupsAreOpen(groups.state)), stream = followStream({ client, call });
   const naming = startNaming(context, call, renamed), pending = pendingOf({ call, moderation, groups, polls: polls.loop });
   groups.subscribe((state, before) => {
-    if (groupsAreOpen(state) !== groupsAreOpen(before)) moderation.update(setGroupsOpen, groupsAreOpen(state));
+    const open = groupsAreOpen(state);
+    if (open === groupsAreOpen(before)) return;
+    moderation.update(setGroupsOpen, open);
+    call.update(markSplit, open ? mainRoomOf(state.call.room.name) : "");
   });
   resumeRename(naming);
   const features = {

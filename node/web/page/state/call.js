@@ -61,6 +61,7 @@ import { anticipateSizes, reconcileSizes } from "./videosizes.js";
  * @property {string} title
  * @property {string} invitation a link with which others can join, or ""
  * @property {boolean} [streamed] the room's recording includes a live stream
+ * @property {string} [splitRoom] the name of a room whose participants are away in groups
  *
  * @typedef {import("./model/model.js").State & {tracks: Record<InputName, MediaStreamTrack | null>}} Devices an input
  *   has a track while it is on

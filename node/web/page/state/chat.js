@@ -51,7 +51,7 @@ import { announce, cue, notify, withdraw } from "./notices.js";
  * @typedef {"uploading" | "pending" | "unconfirmed" | "sent" | "forwarded" | "failed"} Delivery a private message is
  *   unconfirmed while a reader is late, and forwarded if a reader's client cannot confirm.
  *   A failed one may have arrived.
- * @typedef {{room: string, recipient: import("./composer.js").Recipient, fileName: string}} Origin
+ * @typedef {import("./composer.js").Audience & {fileName: string}} Origin
  *
  * @typedef {object} Chat
  * @property {Message[]} messages the oldest first
@@ -247,20 +247,44 @@ export function abandoned(message) {
 }
 
 /**
+ * The file stays, for the user to send it again.
+ * @param {CallState} state
+ * @param {string} key of a message
+ */
+function stopUpload({ chat }, key) {
+  const content = chat.transfers.get(key)?.source;
+  if (!content) return;
+  chat.transfers = new Map(chat.transfers).set(key, { status: "done", percent: 0, problem: "", save: false, content });
+}
+
+/**
  * Empties the chat for another room. Downloads continue, and the user's unsent messages stay, with their files.
  * @param {CallState} state
  */
 export function clearChat(state) {
-  const { messages, retractions, attachment, fileLimit, transfers, fetched } = state.chat;
-  const unsent = messages.filter(isUnsent);
+  const { messages, retractions, attachment, fileLimit, fetched } = state.chat, unsent = messages.filter(isUnsent);
   const keepers = retractions.flatMap(({ readers }) => readers);
   if (unsent.length) notify(state, t("chatLeftBehind"), { important: true });
   if (keepers.length) notify(state, t("privateNotDeleted", namesOf(keepers)), { important: true });
-  const stopped = new Map(transfers);
-  for (const [key, { source: content, ...transfer }] of transfers) {
-    if (content) stopped.set(key, { ...transfer, status: "done", problem: "", content });
+  for (const { key } of unsent) stopUpload(state, key);
+  const { transfers } = state.chat;
+  state.chat = { ...initialChat(), messages: unsent.map(abandoned), attachment, fileLimit, transfers, fetched };
+}
+
+/**
+ * "Everyone" in the main room means other people once the groups have opened or closed.
+ * @param {CallState} state
+ * @param {string} name of the main room while groups are open, and otherwise ""
+ */
+export function markSplit(state, name) {
+  const { chat, meeting, room } = state, concerned = (name === room.name) !== (meeting.splitRoom === room.name);
+  const uploads = chat.messages.filter(({ delivery, privacy }) => concerned && delivery === "uploading" && !privacy);
+  meeting.splitRoom = name;
+  for (const message of uploads) {
+    stopUpload(state, message.key);
+    amendMessage(state, message.key, abandoned(message));
   }
-  state.chat = { ...initialChat(), messages: unsent.map(abandoned), attachment, fileLimit, transfers: stopped, fetched };
+  if (uploads.length) notify(state, t("chatLeftBehind"), { important: true });
 }
 
 /** @param {CallState} state */

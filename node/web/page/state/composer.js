@@ -20,6 +20,7 @@ import { cancelTransfer, startUpload } from "./transfers.js";
 /** @import { CallState } from "./call.js" */
 
 /** @typedef {"everyone" | "hosts" | {identity: string, name: string}} Recipient the name outlasts the participant */
+/** @typedef {{room: string, split: boolean, recipient: Recipient}} Audience split is set while others are in groups */
 
 /** The user's messages that wait for their upload or a receipt. */
 const PENDING_LIMIT = 20;
@@ -39,24 +40,41 @@ export function excessOf(text) {
 }
 
 /**
- * @param {string} room
- * @param {Recipient} recipient
+ * @param {Readonly<CallState>} state
+ * @returns {Audience}
+ */
+function audienceOf(state) {
+  const { room: { name: room }, meeting } = state, recipient = recipientOf(state);
+  return { room, split: recipient === "everyone" && meeting.splitRoom === room, recipient };
+}
+
+/**
+ * @param {Audience} audience
  * @returns {import("./drafts.js").Form} its field "file" is the name of state.chat.attachment, which a reload loses
  */
-const formOf = (room, recipient) => ({
+const formOf = ({ room, split, recipient }) => ({
   key: "chat", stored: { text: "", file: "" },
-  audience: JSON.stringify([room, typeof recipient === "string" ? recipient : [personOf(recipient.identity)]]),
+  audience: JSON.stringify([room, typeof recipient === "string" ? recipient : [personOf(recipient.identity)], split]),
 });
 
 /** @param {Readonly<CallState>} state */
-export const chatForm = (state) => formOf(state.room.name, recipientOf(state));
+export const chatForm = (state) => formOf(audienceOf(state));
 
 /** @param {Readonly<CallState>} state */
 export const draftOf = (state) => /** @type {{text: string, file: string}} */ (valuesOf(state, chatForm(state)));
 
-/** @param {Readonly<CallState>} state */
-export const isFromAnotherRoom = ({ drafts: { chat }, room }) =>
-  Boolean(chat) && JSON.parse(chat.audience)[0] !== room.name;
+/**
+ * @param {Readonly<CallState>} state
+ * @returns {"draftOtherRoom" | "draftOtherRecipient" | "draftOtherCrowd" | ""} the key of a text that says how the
+ *   draft's audience has changed
+ */
+export function audienceChangeOf(state) {
+  const form = chatForm(state);
+  if (!audienceChanged(state, form)) return "";
+  const [before, now] = [state.drafts[form.key], form].map(({ audience = "" }) => JSON.parse(audience));
+  if (before[0] !== now[0]) return "draftOtherRoom";
+  return before[1] === "everyone" && now[1] === "everyone" ? "draftOtherCrowd" : "draftOtherRecipient";
+}
 
 /**
  * @param {CallState} state
@@ -107,7 +125,7 @@ function address(state, recipient) {
  */
 export function chooseRecipient(state, recipient) {
   address(state, recipient);
-  if (!isFromAnotherRoom(state)) acceptAudience(state, chatForm(state));
+  if (audienceChangeOf(state) === "draftOtherRecipient") acceptAudience(state, chatForm(state));
 }
 
 /**
@@ -241,7 +259,7 @@ export function sendDraft(state, id) {
   const message = {
     key: keyOf({ id, from }), id, from, name: self.shortName, marks: marksOf(self), text, timestamp, edited: false,
     mine: true, delivery: "pending", privacy: to && { hosts: recipient === "hosts", to, others: 0 },
-    origin: { room: room.name, recipient, fileName: draft.file },
+    origin: { ...audienceOf(state), fileName: draft.file },
   };
   discardDraft(state, chatForm(state));
   insert(state, message);
@@ -267,10 +285,10 @@ export function reviseMessage(state, key) {
   const { chat } = state, { text, origin, delivery } = chat.messages.find((message) => message.key === key) ?? {};
   if (!origin || delivery !== "failed") return;
   if (isChanged(state, chatForm(state))) return notify(state, t("draftInTheWay"), { important: true });
-  const { room, recipient, fileName } = origin, content = chat.transfers.get(key)?.content;
+  const { recipient, fileName } = origin, content = chat.transfers.get(key)?.content;
   discardMessage(state, key);
   address(state, recipient);
-  editFields(state, formOf(room, recipient), { text: text === fileName ? "" : text, file: fileName });
+  editFields(state, formOf(origin), { text: text === fileName ? "" : text, file: fileName });
   chat.attachment = content instanceof File ? content : null;
   openPanel(state, "chat");
 }
@@ -285,7 +303,7 @@ export function cancelUpload(state, key) {
   if (!origin || delivery !== "uploading") return;
   cancelTransfer(state, key);
   chat.messages = chat.messages.filter((message) => message.key !== key);
-  const form = chatForm(state), fits = formOf(origin.room, origin.recipient).audience === form.audience;
+  const form = chatForm(state), fits = formOf(origin).audience === form.audience;
   if (fits && text !== origin.fileName && !isChanged(state, form)) editDraft(state, text);
 }
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { File } from "node:buffer";
 import { test } from "node:test";
 import { t } from "../i18n.js";
-import { mergeHistory } from "../state/chat.js";
+import { markSplit, mergeHistory } from "../state/chat.js";
 import { chatAsText, describeDelivery } from "../state/chattext.js";
 import {
   attachFiles, chatForm, chooseRecipient, describeDraft, detachFile, draftOf, editDraft, namesakesOfRecipient,
@@ -58,6 +58,21 @@ test("a draft or a file from another room is not sent until the user agrees", ()
     call.update(acceptAudience, chatForm(call.state));
     assert.deepEqual([send(call), draftOf(call.state), call.state.chat.attachment], [1, { text: "", file: "" }, null]);
   }
+});
+
+test("what was written for those in the main room does not go to everyone who returns from the groups", () => {
+  const call = new TestCall();
+  call.update(enableFiles, 1000);
+  call.update(markSplit, "main");
+  call.update(attachFiles, [FILE]);
+  send(call);
+  call.update(editDraft, "between us");
+  call.update(markSplit, "");
+  assert.deepEqual([asks(call), send(call), deliveriesOf(call)], [true, 0, ["failed"]]);
+  assert([...call.state.chat.transfers.values()].every(({ status }) => status === "done"));
+  call.update(chooseRecipient, ADA);
+  call.update(markSplit, "main");
+  assert(!asks(call));
 });
 
 test("a reply does not take the draft to another reader unasked, and a discarded draft takes its file along", () => {

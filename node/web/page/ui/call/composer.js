@@ -3,10 +3,9 @@
 import { maySendData, mayWritePrivately } from "../../client/participant.js";
 import { fileSize, language, t } from "../../i18n.js";
 import {
-  attachFiles, chatForm, chooseRecipient, describeDraft, detachFile, excessOf, isFromAnotherRoom, mayWriteTo, nameOf,
+  attachFiles, audienceChangeOf, chatForm, chooseRecipient, describeDraft, detachFile, excessOf, mayWriteTo, nameOf,
   namesakesOfRecipient, readersOf, recipientOf, recipientProblem, sendDraft,
 } from "../../state/composer.js";
-import { audienceChanged } from "../../state/drafts.js";
 import { bindForm, draftNotice } from "../drafts.js";
 import { h } from "../elements.js";
 import { focus } from "../render.js";
@@ -31,9 +30,8 @@ export function composer(call) {
   const allowed = maySendData(self), n = excessOf(draft.text.trim()), recipient = recipientOf(state);
   const problem = allowed ? recipientProblem(state) : "";
   const names = recipient === "hosts" && readersOf(state)?.map((reader) => nameOf(state, reader).name).join(", ");
-  const label = describeDraft(state), blocked = !allowed || problem !== "" || audienceChanged(state, form);
-  const audience = t(isFromAnotherRoom(state) ? "draftOtherRoom" : "draftOtherRecipient",
-    { to: labelOf(state, recipient) });
+  const label = describeDraft(state), change = audienceChangeOf(state), blocked = !allowed || Boolean(problem || change);
+  const audience = change && t(change, { to: labelOf(state, recipient) });
   /** @param {Event} event */
   const submit = (event) => {
     event.preventDefault();
