@@ -1,9 +1,9 @@
 // The groups that a host prepares before the meeting.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { conflictsOf, editFields, isChanged, resolveConflicts } from "../../../web/page/state/drafts.js";
+import { conflictsOf, discardDraft, editFields, isChanged, resolveConflicts } from "../../../web/page/state/drafts.js";
 import { ApiError } from "../client/api.js";
-import { addRow, editRow, planForm, removeRow, rowsOf, savePlan, startPlan } from "../state/groups/plan.js";
+import { addRow, answerDoubts, editRow, planForm, removeRow, rowsOf, savePlan, startPlan } from "../state/groups/plan.js";
 import { TestClient, startTab } from "./meetcall.mjs";
 
 const BUDGET = { name: "Budget", list: "ada@example.org" };
@@ -57,4 +57,17 @@ test("another host's groups are a conflict, which the user settles before they a
   await plan.perform(savePlan);
   assert.deepEqual(client.takePosts().map(([, { seen }]) => seen.groups), [[BUDGET], [{ ...BUDGET, name: "Theirs" }]]);
   assert.equal(isChanged(plan.state, planForm(plan.state)), false);
+});
+
+test("an answer about a doubtful line goes with the next save, and with no later list", async (t) => {
+  const { client, plan } = await openPlan(t), problem = { line: 1, text: "Roads", reason: "unreadable", doubt: "heading" };
+  client.routes["/groups/plan"] = ({ answers }) => ({ saved: "Roads" in answers, unknown: [], problems: [problem] });
+  for (const end of [savePlan, (state) => discardDraft(state, planForm(state)), savePlan]) {
+    plan.update(editRow, 0, { list: "Roads\nada@example.org" });
+    await assert.rejects(plan.perform(savePlan), { code: "lists_refused" });
+    assert.deepEqual(plan.state.problems, [problem]);
+    plan.update(answerDoubts, { Roads: false });
+    await plan.perform(end);
+    assert.deepEqual(plan.state.problems, []);
+  }
 });

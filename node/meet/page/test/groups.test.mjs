@@ -227,6 +227,11 @@ test("a group's chat and the hosts' messages outlast the return and a reload, bu
   call.update(receiveMessage, { id: "2", from: "ada", text: "our idea" });
   call.update(receiveMessage, { id: "3", from: "ada", text: "an insult" });
   call.update(removeMessage, { id: "3", from: "ada" });
+  call.update(({ chat }) => {
+    chat.messages = [...chat.messages, { ...chat.messages[0], key: "own", from: "me", mine: true, text: "lost", delivery: "pending" }];
+  });
+  assert.deepEqual(groups.state.debrief.chats[0].messages.map((message) => message.text), ["our idea"]);
+  call.update(({ chat }) => { chat.messages = chat.messages.slice(0, -1); });
   groups.update(groupsAnnounced, { id: "a", from: "Odile", text: "five minutes" });
   move(call, "main");
   assert.deepEqual([kept(groups), texts(call.state.chat.messages), call.state.chat.unread],

@@ -2,7 +2,7 @@
 // What stays of the groups in this tab: the chat of each group that the user has left, and the hosts' messages to all
 // groups. The nodes keep neither.
 import { t } from "../../../../web/page/i18n.js";
-import { addAnnouncement, addSeenAnnouncement, cue, notify } from "../../../../web/page/state/extension.js";
+import { addAnnouncement, addSeenAnnouncement, cue, isUnsent, notify } from "../../../../web/page/state/extension.js";
 import { updateCall } from "../loop/incall.js";
 import { runTask } from "../loop/tasks.js";
 import { groupOfRoom } from "./room.js";
@@ -55,7 +55,8 @@ export function resumeDebrief(state) {
 function keep(debrief, chat, deleted) {
   const earlier = (debrief.chats.find(({ room }) => room === chat.room)?.messages ?? [])
     .filter(({ key }) => !deleted.has(key));
-  const own = chat.messages.filter(({ from, delivery }) => from !== "" && !["failed", "uploading"].includes(delivery));
+  // A kept message never changes, so one that is still on its way would look so for ever.
+  const own = chat.messages.filter((message) => message.from !== "" && !isUnsent(message));
   const messages = [...earlier.filter(({ key }) => !chat.messages.some((message) => message.key === key)), ...own]
     .sort((a, b) => a.timestamp - b.timestamp);
   const others = debrief.chats.filter(({ room }) => room !== chat.room);

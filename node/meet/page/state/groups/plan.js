@@ -25,7 +25,8 @@ import { GROUP_LIMIT, defaultName } from "./layout.js";
  */
 
 /** The server has saved nothing, because of what the lists contain. */
-export const LISTS_REFUSED = "lists_refused";
+const LISTS_REFUSED = "lists_refused";
+const NO_REVIEW = { problems: [], answers: {}, unknown: [] };
 
 /**
  * @param {IO} io
@@ -95,6 +96,15 @@ export function answerDoubts(state, answers) {
   state.answers = answers;
 }
 
+/**
+ * The questions and the answers end with their draft, so that they cannot apply to another list unseen.
+ * @param {State} state
+ * @param {Readonly<State>} before
+ */
+function forgetReview(state, before) {
+  if (before.drafts.plan && !state.drafts.plan) Object.assign(state, NO_REVIEW);
+}
+
 /** @param {Partial<Fields>} fields */
 const onWire = ({ minutes, ...others }) => ({ ...others, ...minutes !== undefined && { minutes: Number(minutes) } });
 
@@ -110,10 +120,7 @@ export function savePlan(state) {
     const { saved, unknown, problems = [] } = await io.client.post("/groups/plan", { ...plan, seen: onWire(seen) });
     if (!saved) throw Object.assign(new ApiError(LISTS_REFUSED), { cause: { unknown, problems } });
     return read(io);
-  }, (later, stored) => {
-    received(later, stored);
-    later.answers = {};
-  }, (later, err) => {
+  }, received, (later, err) => {
     if (codeOf(err) === LISTS_REFUSED) Object.assign(later, /** @type {Error} */ (err).cause);
     if (codeOf(err) === "plan_changed") readAgain(later, "plan");
     fail(later, err);
@@ -123,7 +130,7 @@ export function savePlan(state) {
 /** @param {Pick<import("../context.js").MeetingContext, "client" | "session" | "signal">} context */
 export function startPlan(context) {
   /** @type {State} */
-  const initial = { ...initialBase(), stored: undefined, readError: undefined, problems: [], answers: {}, unknown: [] };
+  const initial = { ...initialBase(), stored: undefined, readError: undefined, ...NO_REVIEW };
   const { client, signal } = context, drafts = draftScope(context, "plan");
-  return new ServiceLoop(initial, { io: { client }, signal, reconcilers: [readPlan], drafts });
+  return new ServiceLoop(initial, { io: { client }, signal, reconcilers: [readPlan, forgetReview], drafts });
 }

@@ -1,8 +1,8 @@
 // @ts-check
 // The side panel of the groups: the planner before they open, and then the board.
-import { memo } from "../../../../web/page/ui/elements.js";
+import { h, memo } from "../../../../web/page/ui/elements.js";
 import { clearNotice, panelToggle, sidePanel } from "../../../../web/page/ui/extension.js";
-import { box, feedbackArea } from "../../../../web/page/ui/widgets.js";
+import { feedbackArea } from "../../../../web/page/ui/widgets.js";
 import { GROUPS_PANEL, groupsAreOpen } from "../../state/groups/overview.js";
 import { moderates } from "../../state/role.js";
 import { board } from "./board.js";
@@ -23,8 +23,9 @@ export function groupsToggle({ call, loop: { state } }) {
  */
 export function groupsPanel(groups, pending) {
   const { call, feedback, loop: { state } } = groups, { overview, planner, drafts } = state;
-  return sidePanel(call, { id: GROUPS_PANEL }, memo("content", [overview, planner, drafts, feedback.state, moderates(state)], () =>
-    box("scroll activity",
-      feedbackArea(feedback), clearNotice(call.state, "groupsInClear"),
-      groupsAreOpen(state) && board(groups, pending), planner && [strandedMessage(groups), plannerView(groups, planner)])));
+  const content = () => h("div", { class: "scroll activity", "data-focus-fallback": `${GROUPS_PANEL}-title` },
+    feedbackArea(feedback), clearNotice(call.state, "groupsInClear"),
+    groupsAreOpen(state) && board(groups, pending), planner && [strandedMessage(groups), plannerView(groups, planner)]);
+  const inputs = [overview, planner, drafts, feedback.state, moderates(state)];
+  return sidePanel(call, { id: GROUPS_PANEL }, memo("content", inputs, content));
 }

@@ -27,7 +27,8 @@ const nameID = (index) => `plan-name-${index + 1}`;
  */
 export function startPlanCard(context) {
   const plan = startPlan(context), feedback = new Feedback(), withMembers = Boolean(context.session.provider);
-  return () => box("card stack", heading("h2", t("groups")), hint(t("groupsPlanHint")),
+  return () => h("div", { class: "card stack", "data-focus-fallback": "plan-save" },
+    heading("h2", t("groups")), hint(t("groupsPlanHint")),
     plan.state.stored ? planFields(plan, feedback, withMembers)
       : Boolean(plan.state.readError) && h("p", { class: "alert error" }, failure(plan.state.readError)));
 }
@@ -57,7 +58,7 @@ function planFields(plan, feedback, withMembers) {
     feedbackArea(feedback, { key: "feedback" }),
     problemList(problems, state.answers, (answers) => plan.update(answerDoubts, answers)),
     unknown.length > 0 && hint(t("groupsUnknown", { addresses: unknown.join(", ") }), { id: "plan-unknown" }),
-    h("div", { key: "save", class: "row", "data-focus-fallback": "plan-save" },
+    h("div", { key: "save", class: "row" },
       submitButton(feedback, t("save"), { id: "plan-save", class: "tonal" }), unsavedChanges(plan, form)));
 }
 
