@@ -147,5 +147,8 @@ func TestApplicationMovesAnOccurrence(t *testing.T) {
 		if r := f.expect("", key, patch, `{"exceptions":{"2000-01-03":null}}`); r.Next.Moved || len(r.Ignored) > 0 {
 			t.Errorf("after the restoration, next is %v, and %q are ignored", r.Next, r.Ignored)
 		}
+		if r := f.expect("", key, patch, `{"schedule":{}}`); r.Schedule != nil || r.Next != nil {
+			t.Errorf("a meeting without a date has the schedule %v, and next is %v", r.Schedule, r.Next)
+		}
 	})
 }

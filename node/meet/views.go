@@ -26,7 +26,7 @@ type meetingView struct {
 	Role       rights.Role     `json:"role"`
 	HostPath   string          `json:"host_path,omitempty"`
 	Pass       string          `json:"pass,omitempty"`
-	Schedule   scheduleView    `json:"schedule,omitzero"`
+	Schedule   *scheduleView   `json:"schedule,omitempty"`
 	Next       *occurrenceView `json:"next"`
 	Attendance bool            `json:"attendance"`
 	Encrypted  bool            `json:"encrypted"`
@@ -52,8 +52,11 @@ func (s *Service) view(m *meetpb.Meeting, role rights.Role) *meetingView {
 	v := &meetingView{
 		ID: m.Id, Title: m.Title, Access: directory.AccessName(m.Access), Path: guestPath(m), Role: role,
 		Created: time.Unix(m.CreatedS, 0).UTC(), Expires: time.Unix(s.api.Directory.Expiry(m), 0).UTC(),
-		Schedule: scheduleOf(m), Next: nextOf(m, s.api.Now()), Attendance: m.Attendance,
-		Encrypted: directory.Encrypted(m.Id), presetsView: presetsOf(s.api.Decisions.Controls(m)),
+		Next: nextOf(m, s.api.Now()), Attendance: m.Attendance, Encrypted: directory.Encrypted(m.Id),
+		presetsView: presetsOf(s.api.Decisions.Controls(m)),
+	}
+	if m.Schedule != nil {
+		v.Schedule = new(scheduleOf(m))
 	}
 	if s.admission.TakesCalls(m) {
 		v.DialIn = &dialInView{s.cfg.DialInNumber, directory.PIN(m)}
