@@ -32,8 +32,8 @@ type candidate struct {
 	doubt  Doubt
 	// echo means that the list may well name the person again, as it does the sender of an e-mail.
 	echo bool
-	// The remaining fields describe its line. A lone one fills a single cell of a table.
-	numbered, lone, afterBlank bool
+	// The remaining fields describe its line. In a table, a lone one fills one cell, and a wide one several.
+	numbered, lone, wide, afterBlank bool
 }
 
 func (c candidate) hasAddress() bool { return strings.Contains(c.addresses, "@") }
@@ -106,7 +106,7 @@ func (c candidate) readsAsHeading() bool {
 	p := phraseOf(name)
 	return p.has(term|number|preposition) || strings.ContainsAny(name, ":!=/#*") ||
 		strings.HasSuffix(strings.TrimSpace(c.Text), ":") ||
-		p.words == 1 && phraseOf(c.Name).has(number) // "Valbonne (4)"
+		p.words == 1 && (len(name) == 1 || phraseOf(c.Name).has(number)) // "B" in an index, and "Valbonne (4)"
 }
 
 const (
@@ -155,18 +155,17 @@ func (h habits) standsOut(c candidate, leads, hasHeadings bool) bool {
 	uniform := h.isException(h.total - slices.Max(h.shapes[:]))
 	odd := s != telling && h.isException(h.shapes[s]) && (uniform || s == oneWord || s == sentence)
 	sparse := c.lone && h.isException(h.lone) || h.isException(h.total-h.withAddress)
-	// English puts the noun last, and the other languages first. An article marks a surname, as in "Le Maire".
-	homonymous := s != telling && (p.first&homonym != 0 || p.last&homonym != 0 && !p.has(filler) ||
-		p.has(homonym) && p.unknown == 0)
+	// "Ville de Pau" and "Town Board", but not "Ward Peeters" or "Tom Board".
+	phrased := s != telling && (p.first&homonym != 0 && p.second&filler != 0 || p.homonyms > 1)
 	switch {
 	case !c.numbered && h.isException(h.total-h.numbered), odd && s == sentence:
 		return true
-	case odd && homonymous && p.unknown == 0: // "Bureau"
+	case odd && p.has(homonym) && p.unknown == 0: // "Bureau"
 		return true
 	case sparse:
-		return leads || odd || homonymous
+		return leads || odd || phrased
 	}
-	return (odd || homonymous) && (leads || hasHeadings)
+	return (odd || phrased) && (leads || hasHeadings)
 }
 
 // judge finds the candidates that name nobody, and those that may not. It leaves alone the names that are known.
@@ -196,7 +195,7 @@ func judge(candidates []candidate, known map[string]bool) {
 		}
 	}
 	for _, i := range headingPositions(candidates) {
-		if c := candidates[i]; isOpen(c) && !c.echo && !c.numbered && shapeOf(c.Name) != telling {
+		if c := candidates[i]; isOpen(c) && !c.echo && !c.numbered && !c.wide && shapeOf(c.Name) != telling {
 			candidates[i].doubt = Heading
 		}
 	}
@@ -205,7 +204,7 @@ func judge(candidates []candidate, known map[string]bool) {
 // headingPositions returns the indices at which a heading is likely, even if it reads like a name: in a few lines that
 // are set apart at the top, and at the start of a paragraph if most paragraphs start with one.
 func headingPositions(candidates []candidate) (indices []int) {
-	top := slices.IndexFunc(candidates, func(c candidate) bool { return c.afterBlank || c.nobody })
+	top := slices.IndexFunc(candidates, func(c candidate) bool { return c.afterBlank || c.isHeading() })
 	if top <= titleLimit && len(candidates)-top >= patternMinimum {
 		for i := range top {
 			indices = append(indices, i)
@@ -214,13 +213,13 @@ func headingPositions(candidates []candidate) (indices []int) {
 	var starts []int
 	headed := 0
 	for i, c := range candidates {
-		if (i == 0 || c.afterBlank) && i+1 < len(candidates) && !candidates[i+1].afterBlank {
+		if (i == 0 || c.afterBlank) && !isHeading(c.Text, familyNames) && i+1 < len(candidates) && !candidates[i+1].afterBlank {
 			if starts = append(starts, i); c.isHeading() {
 				headed++
 			}
 		}
 	}
-	if 2*headed >= len(starts) {
+	if headed > 0 && 2*headed >= len(starts) {
 		indices = append(indices, starts...)
 	}
 	return indices

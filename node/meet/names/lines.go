@@ -136,7 +136,12 @@ func splitAtCommas(text string) (people []string, certain bool) {
 	return people, strings.Contains(last, "@") || isFullName(last)
 }
 
-func nameIn(text string) string { return trim(addressPattern.ReplaceAllString(text, "")) }
+func nameIn(text string) string {
+	if strings.Contains(text, "@") {
+		text = addressPattern.ReplaceAllString(text, "")
+	}
+	return trim(text)
+}
 
 func isFullName(text string) bool {
 	return len(slices.DeleteFunc(strings.Fields(text), isTitle)) > 1

@@ -40,8 +40,8 @@ type Problem struct {
 	Doubt Doubt `json:"doubt,omitempty"`
 }
 
-// List is what Read has found. Whatever is in none of its fields is a table's headings, an office beside a name, a
-// second mention of a person, or has no letter.
+// List is what Read has found. Whatever is in none of its fields is a table's headings, an office or a phone number
+// beside a name, a second mention of a person, or has no letter.
 type List struct {
 	Entries  []Entry
 	Problems []Problem
@@ -75,7 +75,9 @@ var (
 	conjunction = regexp.MustCompile(`\s(?:et|and|und|&)\s`)
 	brackets    = regexp.MustCompile(`<\s*>|\(\s*\)|\[\s*\]`)
 	// dash separates a name from an office.
-	dash = regexp.MustCompile(`\s[-–—]\s|:\s`)
+	dash = regexp.MustCompile(`\s[-–—]\s|:\s|\t`)
+	// phoneNumber follows a name. It has more digits than a date or a range of years.
+	phoneNumber = regexp.MustCompile(`[\s,;–-]+\+?(?:[ .()]{0,2}\d){9,15}\s*$`)
 )
 
 // Read accepts the recipients or the headers of an e-mail, the rows of a spreadsheet or a CSV file, and names alone. It
@@ -146,10 +148,11 @@ func (r *reader) gather(lines []string, of []field) {
 
 // collect adds a candidate whose name and address are both in one text.
 func (r *reader) collect(c candidate, text string) {
-	c.Text, c.addresses, c.Name = text, text, plainName(addressPattern.ReplaceAllString(text, ""))
+	name := nameIn(text)
 	if !strings.Contains(text, `"`) {
-		c.Name = withoutOffice(c.Name)
+		name = withoutOffice(phoneNumber.ReplaceAllString(name, ""))
 	}
+	c.Text, c.addresses, c.Name = text, text, plainName(name)
 	r.candidates = append(r.candidates, c)
 }
 
@@ -171,8 +174,8 @@ func withoutOffice(name string) string {
 
 // trim removes the brackets that an address has left, and the punctuation around a name.
 func trim(name string) string {
-	for range 2 { // Outlook nests them: <a@example.org<mailto:a@example.org>>
-		name = brackets.ReplaceAllString(name, "")
+	if strings.ContainsAny(name, "<([") { // Outlook nests them: <a@example.org<mailto:a@example.org>>
+		name = brackets.ReplaceAllString(brackets.ReplaceAllString(name, ""), "")
 	}
 	return strings.TrimFunc(name, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`"',:–-`, r) })
 }

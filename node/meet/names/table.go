@@ -93,35 +93,45 @@ const headingsLimit = 10
 
 // tableOf parses pasted lines as a table. If they are not one, it returns false, and a line can list several people.
 func tableOf(lines []string) (table, bool) {
+	var guessed *table
 	for _, separator := range "\t;," {
-		var t table
-		for i, line := range lines {
-			if !isBlank(line) {
-				t.all = append(t.all, rowOf(i+1, line, separator))
-			}
-		}
-		t.headings = slices.IndexFunc(t.all[:min(len(t.all), headingsLimit+1)], func(r row) bool {
-			return r.nameColumns() != nil
-		})
-		t.rows = slices.DeleteFunc(slices.Clone(t.all[t.headings+1:]), func(r row) bool { return namesNobody(r.text) })
-		wide := slices.DeleteFunc(slices.Clone(t.rows), func(r row) bool { return r.filled < 2 })
-		if 2*len(wide) > len(t.rows) {
-			t.rows = wide
-		}
-		if len(wide) > 0 && (t.headings >= 0 || t.isRegular(separator)) {
+		switch t, ok := splitRows(lines, separator); {
+		case ok && t.headings >= 0:
 			return t, true
+		case ok && guessed == nil && t.isRegular(separator):
+			guessed = &t
 		}
 	}
-	return table{}, false
+	if guessed == nil {
+		return table{}, false
+	}
+	return *guessed, true
+}
+
+// splitRows returns false if no person's row has several cells.
+func splitRows(lines []string, separator rune) (t table, ok bool) {
+	for i, line := range lines {
+		if !isBlank(line) {
+			t.all = append(t.all, rowOf(i+1, line, separator))
+		}
+	}
+	top := t.all[:min(len(t.all), headingsLimit+1)]
+	t.headings = slices.IndexFunc(top, func(r row) bool { return r.nameColumns() != nil })
+	t.rows = slices.DeleteFunc(slices.Clone(t.all[t.headings+1:]), func(r row) bool { return namesNobody(r.text) })
+	wide := slices.DeleteFunc(slices.Clone(t.rows), func(r row) bool { return r.filled < 2 })
+	if 2*len(wide) > len(t.rows) {
+		t.rows = wide
+	}
+	return t, len(wide) > 0
 }
 
 // isRegular reports whether rows without headings are one person each. Only a spreadsheet writes tabs, whereas a mail
 // program writes the other separators too.
 func (t *table) isRegular(separator rune) bool {
 	if separator == '\t' {
-		return slices.ContainsFunc(t.rows, func(r row) bool {
-			return r.filled > 2 || r.filled == 2 && !isBlank(withoutBullet(r.cells[0]+"\t")) || r.filled == 2 && r.cells[0] == ""
-		})
+		// A word processor puts a tab after a bullet, and a stray one does not make a table.
+		isPlain := func(r row) bool { return len(r.cells) < 3 && !strings.Contains(withoutBullet(r.text), "\t") }
+		return 2*len(slices.DeleteFunc(slices.Clone(t.rows), isPlain)) >= len(t.rows)
 	}
 	irregular := func(r row) bool {
 		return len(r.cells) != len(t.rows[0].cells) || strings.Count(r.text, "@") > 1 || strings.Contains(r.text, "<")
@@ -286,7 +296,8 @@ func (r row) title() candidate {
 }
 
 func (r row) person(columns []int) candidate {
-	c := candidate{Entry: Entry{Line: r.line, Text: r.text}, addresses: strings.Join(r.cells, " "), lone: r.filled == 1}
+	c := candidate{Entry: Entry{Line: r.line, Text: r.text}, addresses: strings.Join(r.cells, " ")}
+	c.lone, c.wide = r.filled == 1, r.filled > 1
 	var words []string
 	for _, column := range columns {
 		if word := plainName(withoutBullet(nameIn(r.cell(column)))); word != "" {

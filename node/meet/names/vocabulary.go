@@ -42,19 +42,19 @@ var vocabulary = classify(map[class]string{
 		nombre effectif quorum siege exercice ordre alphabetique personne administration general secretariat service
 		section secteur college mise annee annexe feuille suite vacant procuration pouvoir bonjour bonsoir cordialement
 		mesdames messieurs veuillez destinataire contact accueil info noreply
-		committee subcommittee meeting membership roster attendance agenda executive group team department district
+		council committee subcommittee meeting membership roster attendance agenda executive group team department district
 		name surname firstname lastname email address phone role position subtotal count number people updated sheet
 		continued vacancy voting elected independent officio hello regards sincerely please recipient undisclosed
-		gemeinde stadtrat beirat gremium gruppe verein vorname nachname funktion partei anzahl gesamt insgesamt summe
+		gemeinde stadt stadtrat beirat gremium gruppe verein vorname nachname funktion partei anzahl gesamt insgesamt summe
 		sonstige weitere ordentliche beratende unbesetzt hallo geehrte grussen
 		gemeente lijst groep naam voornaam achternaam functie partij totaal aantal personen overige vacature overzicht
 		geachte groet`,
 	homonym | office: `maire chair mayor clerk guest gast lid burgermeister`,
 	homonym: `conseil bureau ville canton quartier salle lieu jour page date poste famille mail tel
-		council board staff list ward parish town city county first last full family
-		rat stadt ort stand seite amt datum raad stad wijk pagina`,
+		board staff list ward parish town city county first last full family
+		rat ort stand seite amt datum raad stad wijk pagina`,
 	preposition: `pour avec sur aux dans par chez sans sous of for with from by fur mit vom zur fuer voor met namens`,
-	filler: `le la les l de du des d en et a au e s n no nr i ii iii iv the and in on at as to all non ex
+	filler: `le la les l de du des d en et a au e s n no nr i ii iii iv the and in on at as to all non ex etaient sont
 		der die das den und im am van het een op
 		janvier fevrier mars avril mai juin juillet aout septembre octobre novembre decembre
 		january february march april may june july august september october november december
@@ -80,7 +80,7 @@ var (
 		"teilnehmer", "anwesenheit", "wahlperiode", "aufsichtsrat", "verordnete", "vertretung", "berechtigt",
 		"gemeente", "commissie", "fractie", "vergadering", "bestuur", "vereniging", "raadsl", "ledenl", "presentie",
 	}
-	numeral = regexp.MustCompile(`^\d+(?:e|er|ere|eme|st|nd|rd|th|de|ste|h\d*)?$`)
+	numeral = regexp.MustCompile(`^\d+(?:e|er|re|ere|eme|st|nd|rd|th|de|ste|h\d*)?$`)
 	// clauseBreak can separate a name from what is said about it. "(e)" and "(s)" are inflections.
 	clauseBreak = regexp.MustCompile(`\([es]\)|[\t,;:(]|\s[-–—]\s`)
 )
@@ -107,20 +107,26 @@ func classOf(word string) class {
 
 // phrase sums up the words of a text.
 type phrase struct {
-	// any has the classes of all words, and first and last those of these words.
-	any, first, last class
-	words            int
+	// any has the classes of all words, and first and second those of these words.
+	any, first, second class
+	words, homonyms    int
 	// unknown counts the words without a class, and proper those of them that start with a capital.
 	unknown, proper int
 }
 
 func phraseOf(text string) (p phrase) {
 	for word := range strings.FieldsFuncSeq(text, isSeparator) {
-		p.last = classOf(Fold(word))
-		if p.words++; p.words == 1 {
-			p.first = p.last
+		c := classOf(Fold(word))
+		switch p.words++; p.words {
+		case 1:
+			p.first = c
+		case 2:
+			p.second = c
 		}
-		if p.any |= p.last; p.last == 0 {
+		if c&homonym != 0 {
+			p.homonyms++
+		}
+		if p.any |= c; c == 0 {
 			p.unknown++
 			if strings.IndexFunc(word, unicode.IsLower) != 0 {
 				p.proper++
