@@ -57,7 +57,9 @@ func (s *Service) saveMembers(c *webapi.Call) (any, error) {
 	if !fits {
 		return nil, errTooMany
 	}
-	out := listResponse{Problems: append([]names.Problem{}, list.Problems...), Unused: append([]string{}, list.Unused...)}
+	out := listResponse{
+		Problems: append([]names.Problem{}, list.Problems...), Unused: append([]string{}, list.Unused...),
+	}
 	c.Setting = "refused"
 	if len(list.Problems) > 0 {
 		return out, nil

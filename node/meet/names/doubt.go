@@ -2,9 +2,11 @@ package names
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 // Doubt is why a part of a list may not belong in it. The values appear in the API.
@@ -57,18 +59,18 @@ const (
 // particleLimit is the length of the longest particles, such as "van" and "bin", other than longParticles.
 const particleLimit = 3
 
-var longParticles = []string{"della", "delle", "degli", "dalla", "vanden", "vander", "bint", "binti", "ould", "oglu", "kyzy"}
+var longParticles = strings.Fields("della delle degli dalla vanden vander bint binti ould oglu kyzy")
 
 func shapeOf(name string) shape {
 	var upper, mixed, lower int
-	words := strings.Fields(name)
+	words, isLong := strings.Fields(name), func(part string) bool { return len(part) > 1 }
 	for _, word := range words {
-		letters := strings.FieldsFunc(word, isSeparator)
+		initials := !slices.ContainsFunc(strings.FieldsFunc(Fold(word), isSeparator), isLong)
 		hasUpper, hasLower := strings.ContainsFunc(word, unicode.IsUpper), strings.ContainsFunc(word, unicode.IsLower)
 		switch {
 		case hasUpper && hasLower:
 			mixed++
-		case hasUpper && slices.ContainsFunc(letters, func(part string) bool { return len(Fold(part)) > 1 }): // not initials
+		case hasUpper && !initials:
 			upper++
 		case hasLower && !hasUpper && len(Fold(word)) > particleLimit && !slices.Contains(longParticles, word):
 			lower++
@@ -90,6 +92,11 @@ func shapeOf(name string) shape {
 	}
 	return telling
 }
+
+var (
+	lettered = regexp.MustCompile(`^\S+ [A-Z]$`)
+	acronym  = regexp.MustCompile(`(?:^| )[A-Z]{2,4}(?: |$)`)
+)
 
 // withoutRemark returns "Paul Roux" for "Paul Roux (maire)".
 func withoutRemark(name string) string {
@@ -116,12 +123,14 @@ const (
 	exceptionRatio = 4
 	// titleLimit is the number of lines that a title may have, if only its position gives it away.
 	titleLimit = 3
+	// mononymLimit is the length beyond which a single word among full names is rather a compound than a person.
+	mononymLimit = 11
 )
 
 // habits counts how the candidates that seem to be people are written.
 type habits struct {
-	total, numbered, lone, withAddress, afterBlank int
-	shapes                                         [shapeCount]int
+	total, numbered, titled, lone, withAddress, afterBlank int
+	shapes                                                 [shapeCount]int
 }
 
 func habitsOf(candidates []candidate) (h habits) {
@@ -135,6 +144,7 @@ func habitsOf(candidates []candidate) (h habits) {
 			h.total++
 			h.shapes[shapeOf(withoutRemark(c.Name))]++
 			count(&h.numbered, c.numbered)
+			count(&h.titled, titleOf(c.Name) != "")
 			count(&h.lone, c.lone)
 			count(&h.withAddress, c.hasAddress())
 			count(&h.afterBlank, c.afterBlank)
@@ -147,18 +157,27 @@ func (h habits) isException(count int) bool {
 	return h.total >= patternMinimum && count*exceptionRatio <= h.total
 }
 
+// isMinority allows for a short list with many sections.
+func (h habits) isMinority(count int) bool { return h.total >= patternMinimum && 2*count < h.total }
+
 // standsOut judges a candidate by how it differs from the others. Most signs are weak alone, because a person can have
 // a single name, or lack an address. So they only count together, where a heading would be, or in a list that has some.
 func (h habits) standsOut(c candidate, leads, hasHeadings bool) bool {
 	name := withoutRemark(c.Name)
 	p, s := phraseOf(name), shapeOf(name)
-	uniform := h.isException(h.total - slices.Max(h.shapes[:]))
-	odd := s != telling && h.isException(h.shapes[s]) && (uniform || s == oneWord || s == sentence)
+	unlikeMost := s == oneWord || s == sentence || h.isMinority(h.total-h.shapes[telling]) ||
+		h.isException(h.total-slices.Max(h.shapes[:]))
+	odd := s != telling && h.isMinority(h.shapes[s]) && unlikeMost
 	sparse := c.lone && h.isException(h.lone) || h.isException(h.total-h.withAddress)
-	// "Ville de Pau" and "Town Board", but not "Ward Peeters" or "Tom Board".
-	phrased := s != telling && (p.first&homonym != 0 && p.second&filler != 0 || p.homonyms > 1)
+	// "Ville de Pau", "Town Board" and "Block A", but not "Ward Peeters" or "Tom Board".
+	phrased := s != telling && (p.first&homonym != 0 && p.second&filler != 0 || p.homonyms > 1 || lettered.MatchString(name))
+	// "St Mary's PCC" among names without a word in capitals, and "Les Tilleuls" among names with a title.
+	odd = odd || s == telling && h.isException(h.shapes[s]) && acronym.MatchString(name) ||
+		titleOf(name) == "" && h.isMinority(h.total-h.titled)
 	switch {
-	case !c.numbered && h.isException(h.total-h.numbered), odd && s == sentence:
+	case odd && s == oneWord && utf8.RuneCountInString(name) > mononymLimit:
+		return true
+	case !c.numbered && h.isMinority(h.total-h.numbered), odd && s == sentence:
 		return true
 	case odd && p.has(homonym) && p.unknown == 0: // "Bureau"
 		return true
@@ -187,7 +206,6 @@ func judge(candidates []candidate, known map[string]bool) {
 		}
 	}
 	isOpen := func(c candidate) bool { return !c.nobody && c.doubt == "" && !c.hasAddress() && !known[c.Name] }
-	// A title that stands out shows that there can be sections, so the first line comes first.
 	for i, c := range candidates {
 		leads := i == 0 || c.afterBlank || candidates[i-1].isHeading() && !c.numbered && c.lone
 		if isOpen(c) && h.standsOut(c, leads, hasHeadings) {
@@ -212,12 +230,18 @@ func headingPositions(candidates []candidate) (indices []int) {
 	}
 	var starts []int
 	headed := 0
-	for i, c := range candidates {
-		if (i == 0 || c.afterBlank) && !isHeading(c.Text, familyNames) && i+1 < len(candidates) && !candidates[i+1].afterBlank {
-			if starts = append(starts, i); c.isHeading() {
+	for start, end := 0, 1; end <= len(candidates); end++ {
+		if end < len(candidates) && !candidates[end].afterBlank {
+			continue
+		}
+		// Neither a title on its own nor the heading of the column says how the sections start.
+		c := candidates[start]
+		if end-start > 1 && !candidates[end-1].isHeading() && !isHeading(c.Text, familyNames) {
+			if starts = append(starts, start); c.isHeading() {
 				headed++
 			}
 		}
+		start = end
 	}
 	if headed > 0 && 2*headed >= len(starts) {
 		indices = append(indices, starts...)

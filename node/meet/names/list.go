@@ -72,7 +72,7 @@ var (
 	addressPattern = regexp.MustCompile(
 		`(?i)(?:mailto:)?([\pL\pN_][\pL\pN_.+'’%&=-]*@[\pL\pN-]+(?:\.[\pL\pN-]+)+)`)
 	// conjunction joins the last two names of a sentence.
-	conjunction = regexp.MustCompile(`\s(?:et|and|und|&)\s`)
+	conjunction = regexp.MustCompile(`\s(?:et|and|und|en|&)\s`)
 	brackets    = regexp.MustCompile(`<\s*>|\(\s*\)|\[\s*\]`)
 	// dash separates a name from an office.
 	dash = regexp.MustCompile(`\s[-–—]\s|:\s|\t`)
@@ -187,7 +187,8 @@ type roster struct {
 }
 
 func (r *roster) has(e Entry) bool {
-	return r.addresses[e.Address] || e.Name != "" && (r.withoutAddress.Has(e.Name) || e.Address == "" && r.all.Has(e.Name))
+	return r.addresses[e.Address] ||
+		e.Name != "" && (r.withoutAddress.Has(e.Name) || e.Address == "" && r.all.Has(e.Name))
 }
 
 func (r *roster) add(e Entry) {
@@ -202,7 +203,7 @@ func (r *roster) add(e Entry) {
 	r.addresses[e.Address] = true
 }
 
-// settle makes an entry, a problem or an unused line of each candidate. It returns false if there are too many people.
+// settle makes an entry, a problem or an unused line of each candidate. It returns false beyond the limit.
 func (r *reader) settle() bool {
 	var certain, accepted roster
 	flaws := make([]Reason, len(r.candidates))
@@ -258,7 +259,8 @@ func (r *reader) complete(c *candidate) Reason {
 		return Unreadable
 	case strings.Contains(c.Name+addressPattern.ReplaceAllString(c.addresses, ""), "@"), len(c.Address) > addressLimit:
 		return InvalidAddress
-	case c.ambiguous, len(found) > 1, c.Address == "" && conjunction.MatchString(c.Name) && !strings.Contains(c.Text, `"`):
+	case c.ambiguous, len(found) > 1,
+		c.Address == "" && conjunction.MatchString(c.Name) && !strings.Contains(c.Text, `"`):
 		return Ambiguous
 	case c.Address == "" && !strings.ContainsFunc(c.Name, unicode.IsLetter):
 		return Unreadable

@@ -99,7 +99,7 @@ func TestRead(t *testing.T) {
 			"Chloé Martin | Ann a@x.fr | 2:duplicate | 4:duplicate",
 		},
 		{
-			"faults", "Odile <odile@town>\n???\nChlo\ufffd Martin\nPaul Roux, Anne Petit\n" + strings.Repeat("a", 61),
+			"faults", "Odile <odile@town>\n???\nChlo\ufffd Martin\nPaul Roux, Anne Petit\nAnn B" + strings.Repeat("a", 56),
 			"1:invalid_address | 2:unreadable | 3:unreadable | 4:ambiguous | 5:too_long",
 		},
 	} {

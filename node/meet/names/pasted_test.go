@@ -27,8 +27,10 @@ var (
 	someTotals = []string{"Total : 12", "12 membres", "Quorum: 7", "Gesamt 12", "Totaal: 12 leden", "Page 1/2", "12"}
 	// Each has the labels of the sender, the date, the recipients and the subject.
 	someHeaders = [][4]string{
-		{"De :", "Envoyé :", "À\u00a0:", "Objet :"}, {"From:", "Sent:", "To:", "Subject:"},
-		{"Von:", "Gesendet:", "An:", "Betreff:"}, {"Van:", "Verzonden:", "Aan:", "Onderwerp:"},
+		{"De :", "Envoyé :", "À\u00a0:", "Objet :"},
+		{"From:", "Sent:", "To:", "Subject:"},
+		{"Von:", "Gesendet:", "An:", "Betreff:"},
+		{"Van:", "Verzonden:", "Aan:", "Onderwerp:"},
 	}
 )
 
@@ -153,37 +155,74 @@ func TestDoubts(t *testing.T) {
 	const four = "Léa Blanc\nLuc Petit\nEva Noir\nMax Weber"
 	const read4 = "Léa Blanc | Luc Petit | Eva Noir | Max Weber"
 	for _, tt := range []struct{ name, text, want string }{
-		{"a title and a heading", "Conseil municipal 2026-2032\nNOM Prénom\n" + four,
-			read4 + " | unused Conseil municipal 2026-2032 | unused NOM Prénom"},
+		{
+			"a title and a heading", "Conseil municipal 2026-2032\nNOM Prénom\n" + four,
+			read4 + " | unused Conseil municipal 2026-2032 | unused NOM Prénom",
+		},
 		{"a title like a name, set apart", "Valbonne Demain\n\n" + four, read4 + " | 1:heading"},
 		{"a title like a name, above a heading", "Valbonne Demain\nNom\n" + four, read4 + " | 1:heading | unused Nom"},
-		{"a line without a number", "1. Léa Blanc\n2) Luc Petit\nHaut Pays\n3 - Eva Noir\n4.Max Weber", read4 + " | 3:heading"},
+		{
+			"a line without a number", "1. Léa Blanc\n2) Luc Petit\nHaut Pays\n3 - Eva Noir\n4.Max Weber",
+			read4 + " | 3:heading",
+		},
 		{"double spacing", strings.ReplaceAll(four, "\n", "\n\n"), read4},
 		{"labels and offices", "Président : Léa Blanc\nPrésents : Léa Blanc; Luc Petit\nEva Noir - Maire de Pau\n" +
 			"Max Weber, adjoint aux finances", read4},
-		{"names that are all vocabulary", "4. Mai Le, membre\n5. Avril Conseil\n6. Le Van An (élu)", "Mai Le | Avril Conseil | Le Van An (élu)"},
-		{"surnames that are words of titles", "Tom Ward\nWard Peeters\nSue Page\nMarie Conseil", "Tom Ward | Ward Peeters | Sue Page | Marie Conseil"},
+		{
+			"names that are all vocabulary", "4. Mai Le, membre\n5. Avril Conseil\n6. Le Van An (élu)",
+			"Mai Le | Avril Conseil | Le Van An (élu)",
+		},
+		{
+			"surnames that are words of titles", "Tom Ward\nWard Peeters\nSue Page\nMarie Conseil",
+			"Tom Ward | Ward Peeters | Sue Page | Marie Conseil",
+		},
 		{"a title of such words", "Ville de Pau\n" + four, read4 + " | 1:heading"},
 		{"an index", "B\nLéa Blanc\nP\nLuc Petit", "Léa Blanc | Luc Petit | 1:heading | 3:heading"},
 		{"an empty row", "Nom\nLéa Blanc\n\nLuc Petit\nEva Noir\nMax Weber", read4 + " | unused Nom"},
 		{"stray tabs and a phone number", "Léa\tBlanc\nLuc Petit 06 12 34 56 78\nEva Noir\nMax Weber", read4},
 		{"a tab in a CSV file", "Nom,Prénom\nLe\tGall,Anne", "Anne Le Gall"},
-		{"rows above a section", "Léa Blanc\tPau\nLuc Petit\tDax\nAdjoints\t\nEva Noir\tPau\nMax Weber\tDax\nTotal\t4",
-			read4 + " | unused Adjoints | unused Total 4 | unused Pau"},
+		{
+			"rows above a section", "Léa Blanc\tPau\nLuc Petit\tDax\nAdjoints\t\nEva Noir\tPau\nMax Weber\tDax\nTotal\t4",
+			read4 + " | unused Adjoints | unused Total 4 | unused Pau",
+		},
+		{
+			"many short sections", "CGT\n- Léa Blanc\n- Luc Petit\nForce Ouvrière\n- Eva Noir\n- Max Weber",
+			read4 + " | 1:heading | 4:heading",
+		},
+		{"sections with letters", "Block A\n" + four, read4 + " | 1:heading"},
+		{"an unknown heading", "Ward\tCouncillor\tSeat\tEmail\nAbbey\tJo Marsh\t\t", "Jo Marsh | unused Abbey"},
+		{"wards first", "Abbey\tLéa Blanc\nAbbey\tLuc Petit", "Léa Blanc | Luc Petit | unused Abbey"},
+		{"a Dutch sentence", "Bram Smit en Anouk Bos", "1:ambiguous"},
+		{"an acronym", "St Mary's PCC\n" + four, read4 + " | 1:heading"},
+		{"a compound", four + "\nChurchwardens", read4 + " | 5:heading"},
+		{"no title", "Les Tilleuls\nM. Roux\nMme Noir\nM. Blanc", "M. Roux | Mme Noir | M. Blanc | 1:heading"},
 		{"a name as a remark", "Présidente (Odile Marchand)\n" + four, read4 + " | 1:heading"},
-		{"a mailing list", "Conseil municipal <cm@x.fr>; mairie@x.fr; Léa Blanc <l@x.fr>", "Léa Blanc l@x.fr | 1:heading | 1:heading"},
-		{"an office in the first row", "Léa Blanc\tTitulaire\nLuc Petit\tSuppléant", "Léa Blanc | Luc Petit | unused Titulaire"},
+		{
+			"a mailing list", "Conseil municipal <cm@x.fr>; mairie@x.fr; Léa Blanc <l@x.fr>",
+			"Léa Blanc l@x.fr | 1:heading | 1:heading",
+		},
+		{
+			"an office in the first row", "Léa Blanc\tTitulaire\nLuc Petit\tSuppléant",
+			"Léa Blanc | Luc Petit | unused Titulaire",
+		},
 		{"offices first", "Maire\tLéa Blanc\nAdjoint\tLuc Petit", "Léa Blanc | Luc Petit | unused Maire"},
 		{"two columns of people", "Titulaires\tSuppléants\nLéa Blanc\tLuc Petit", "Léa Blanc | 2:column"},
-		{"sections with their own headings", "Nom\tPrénom\nBlanc\tLéa\nPau\t\nPrénom\tNom\nLuc\tPetit",
-			"Léa Blanc | Luc Petit | 3:heading"},
+		{
+			"sections with their own headings", "Nom\tPrénom\nBlanc\tLéa\nPau\t\nPrénom\tNom\nLuc\tPetit",
+			"Léa Blanc | Luc Petit | 3:heading",
+		},
 		{"a Dutch sheet", "Achternaam\tTussenvoegsel\tVoornaam\nBerg\tvan den\tJan", "Jan van den Berg"},
-		{"the sender and a copy", "De : Yves Colin <y@x.fr>\nÀ : Léa Blanc <l@x.fr>\nCc : Max <m@x.fr>\nObjet : Eau",
-			"Léa Blanc l@x.fr | 1:sender | 3:copy | unused Objet : Eau"},
+		{
+			"the sender and a copy", "De : Yves Colin <y@x.fr>\nÀ : Léa Blanc <l@x.fr>\nCc : Max <m@x.fr>\nObjet : Eau",
+			"Léa Blanc l@x.fr | 1:sender | 3:copy | unused Objet : Eau",
+		},
 		{"a sender who is a recipient", "From: Léa <l@x.fr>\nTo: =?UTF-8?Q?L=C3=A9a?= <l@x.fr>", "Léa l@x.fr"},
 		{"a list in the text of an e-mail", "Aan: Yves Colin\n\n" + four, read4 + " | 1:recipient"},
 		{"a signature", "To: Léa Blanc; Luc Petit\n\nYves Colin", "Léa Blanc | Luc Petit | 3:body"},
-		{"a name wrapped without folding", "Léa Blanc <l@x.fr>; Anne\nLe Gall <a@x.fr>", "Léa Blanc l@x.fr | Anne Le Gall a@x.fr"},
+		{
+			"a name wrapped without folding", "Léa Blanc <l@x.fr>; Anne\nLe Gall <a@x.fr>",
+			"Léa Blanc l@x.fr | Anne Le Gall a@x.fr",
+		},
 	} {
 		if got := summary(read(tt.text)); got != tt.want {
 			t.Errorf("%s:\n got %s\nwant %s", tt.name, got, tt.want)

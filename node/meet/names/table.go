@@ -37,7 +37,7 @@ func rowOf(line int, text string, separator rune) row {
 var (
 	givenNames = []string{
 		"prenom", "prenoms", "first name", "firstname", "forename", "given name", "vorname", "voornaam", "roepnaam",
-		"voorletters",
+		"rufname", "voorletters",
 	}
 	// infixes precede a Dutch family name.
 	infixes     = []string{"tussenvoegsel", "tussenvoegsels", "voorvoegsel"}
@@ -48,9 +48,9 @@ var (
 	}
 	// memberNames can also be what a cell says about a person.
 	memberNames = []string{
-		"membre", "membres", "elu", "elus", "conseiller", "conseillers", "delegue", "delegues", "titulaire", "titulaires",
-		"participant", "participants", "member", "members", "councillor", "councillors", "mitglied", "mitglieder",
-		"teilnehmer", "lid", "leden", "raadslid", "deelnemer",
+		"membre", "membres", "elu", "elus", "conseiller", "conseillers", "delegue", "delegues", "titulaire",
+		"titulaires", "participant", "participants", "member", "members", "councillor", "councillors", "mitglied",
+		"mitglieder", "teilnehmer", "lid", "leden", "raadslid", "deelnemer",
 	}
 )
 
@@ -75,17 +75,31 @@ func (r row) nameColumns() (columns []int) {
 		}
 		return i >= 0
 	}
-	// "Paul Roux, Titulaire" and "Membres, 12" are no headings.
-	isValue := func(cell string) bool {
-		p := phraseOf(cell)
-		return p.words > 0 && (!p.has(term|homonym|filler) || p.proper > 1)
-	}
 	find(givenNames)
 	find(infixes)
-	if !find(familyNames) && (len(columns) > 0 || !slices.ContainsFunc(cells, isValue)) {
+	if !find(familyNames) && (len(columns) > 0 || areMostlyTerms(cells)) {
 		find(memberNames)
 	}
 	return columns
+}
+
+// areMostlyTerms tells headings from "Paul Roux, Titulaire" and "Membres, 12".
+func areMostlyTerms(cells []string) bool {
+	var terms, ambivalent, values int
+	for _, cell := range cells {
+		switch p := phraseOf(cell); {
+		case p.words == 0:
+		case p.proper > 1:
+			return false
+		case p.has(term):
+			terms++
+		case p.has(homonym | filler):
+			ambivalent++
+		default:
+			values++
+		}
+	}
+	return terms > values && terms >= ambivalent
 }
 
 // headingsLimit is the number of rows above a table's headings.
@@ -216,6 +230,10 @@ func (t *table) guessNames() []int {
 	if len(columns) == 0 {
 		columns = texts
 	}
+	isWhole := func(cell string) bool { return isFullName(cell) && phraseOf(cell).proper > 1 }
+	if len(columns) > 1 && t.repeats(columns[0]) && !t.repeats(columns[1]) && t.mostly(columns[1], isWhole) {
+		columns = columns[1:] // the first has towns or wards
+	}
 	if len(columns) > 0 && t.mostly(columns[0], isFullName) {
 		return columns[:1]
 	}
@@ -232,6 +250,13 @@ func (t *table) values(column int) (cells []string) {
 	return cells
 }
 
+// repeats reports whether a column has clearly fewer distinct values than a column of people.
+func (t *table) repeats(column int) bool {
+	values := t.values(column)
+	slices.Sort(values)
+	return 4*len(slices.Compact(values)) <= 3*len(values)
+}
+
 // holdsPeople reports whether a column seems to continue the list, or to name substitutes.
 func (t *table) holdsPeople(column int) bool {
 	if t.headings >= 0 {
@@ -239,10 +264,7 @@ func (t *table) holdsPeople(column int) bool {
 		return (isLabel(heading) || isHeading(heading, familyNames) || isHeading(heading, givenNames)) &&
 			t.mostly(column, func(cell string) bool { return !isOffice(cell) && len(cell) > len("nein") })
 	}
-	values := t.values(column)
-	count := len(values)
-	slices.Sort(values)
-	return len(slices.Compact(values)) == count && t.mostly(column, func(cell string) bool {
+	return !t.repeats(column) && t.mostly(column, func(cell string) bool {
 		return isFullName(cell) && !phraseOf(cell).has(term|homonym|number|preposition) && shapeOf(cell) != sentence
 	})
 }

@@ -42,18 +42,24 @@ var vocabulary = classify(map[class]string{
 		nombre effectif quorum siege exercice ordre alphabetique personne administration general secretariat service
 		section secteur college mise annee annexe feuille suite vacant procuration pouvoir bonjour bonsoir cordialement
 		mesdames messieurs veuillez destinataire contact accueil info noreply
-		council committee subcommittee meeting membership roster attendance agenda executive group team department district
+		autres ensemble avenir demain enseignants parents personnel usagers salaries equipe federation societe ecole
+		others together residents employees teachers society foundation school agm
+		council committee subcommittee meeting membership roster attendance agenda executive group team
+		department district
 		name surname firstname lastname email address phone role position subtotal count number people updated sheet
 		continued vacancy voting elected independent officio hello regards sincerely please recipient undisclosed
-		gemeinde stadt stadtrat beirat gremium gruppe verein vorname nachname funktion partei anzahl gesamt insgesamt summe
+		mitarbeiter abteilung eltern schule stiftung verband wahler
+		gemeinde stadt stadtrat beirat gremium gruppe verein vorname nachname funktion partei anzahl gesamt
+		insgesamt summe
 		sonstige weitere ordentliche beratende unbesetzt hallo geehrte grussen
+		eigenaren huurders bewoners medewerkers stichting afdeling ouders
 		gemeente lijst groep naam voornaam achternaam functie partij totaal aantal personen overige vacature overzicht
 		geachte groet`,
 	homonym | office: `maire chair mayor clerk guest gast lid burgermeister`,
 	homonym: `conseil bureau ville canton quartier salle lieu jour page date poste famille mail tel
-		board staff list ward parish town city county first last full family
+		board staff list ward parish town city county party club first last full family
 		rat ort stand seite amt datum raad stad wijk pagina`,
-	preposition: `pour avec sur aux dans par chez sans sous of for with from by fur mit vom zur fuer voor met namens`,
+	preposition: `pour avec sur aux dans par chez sous of for with from by fur mit vom zur fuer voor met namens`,
 	filler: `le la les l de du des d en et a au e s n no nr i ii iii iv the and in on at as to all non ex etaient sont
 		der die das den und im am van het een op
 		janvier fevrier mars avril mai juin juillet aout septembre octobre novembre decembre
@@ -92,7 +98,8 @@ func classOf(word string) class {
 	}
 	for _, ending := range inflections {
 		// A short term with an ending can be a name, such as "Nomen".
-		if base, ok := strings.CutSuffix(word, ending); ok && vocabulary[base]&term != 0 && (len(base) > 4 || ending == "s") {
+		base, ok := strings.CutSuffix(word, ending)
+		if ok && vocabulary[base]&term != 0 && (len(base) > 4 || ending == "s") {
 			return vocabulary[base]
 		}
 	}

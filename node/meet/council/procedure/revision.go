@@ -73,7 +73,8 @@ func (r *Revision) open() (members []*meetpb.Member, entries []int) {
 			entries = append(entries, i)
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(r.council.Members), func(m *meetpb.Member) bool { return r.staying[m.Id] }), entries
+	stays := func(m *meetpb.Member) bool { return r.staying[m.Id] }
+	return slices.DeleteFunc(slices.Clone(r.council.Members), stays), entries
 }
 
 // pairBy pairs each member and entry that are the only ones with their key, if they pass a test.
@@ -142,7 +143,7 @@ func (r *Revision) tiesOf(m *meetpb.Member) (ties []Tie) {
 	}
 	add(CastingVote, r.council.Rules.CastingVote == m.Id)
 	add(GivesProxy, m.Holder != 0)
-	add(HoldsProxy, slices.ContainsFunc(r.council.Members, func(giver *meetpb.Member) bool { return giver.Holder == m.Id }))
+	add(HoldsProxy, slices.ContainsFunc(r.council.Members, func(g *meetpb.Member) bool { return g.Holder == m.Id }))
 	add(NotedPresent, m.InRoom || m.Person != "")
 	return ties
 }

@@ -33,6 +33,6 @@ export function describeRefusal(problems) {
  * @param {{name: string, address?: string}[]} people
  */
 export const formatList = (people) => people.map(({ name, address }) => {
-  const written = /^\P{L}|[,;:&]| (et|and|und|[-–—]) /u.test(name) ? `"${name.replaceAll('"', '""')}"` : name;
+  const written = /^\P{L}|[,;:&]| (et|and|und|en|[-–—]) /u.test(name) ? `"${name.replaceAll('"', '""')}"` : name;
   return address ? `${written} <${address}>` : written;
 }).join("\n");

@@ -27,6 +27,6 @@ export function problemList(problems, answers, answer) {
   return problems.length > 0 && box("stack tight",
     h("ul", { class: "problems", role: "list", tabindex: 0, "aria-label": t("listProblems") }, problems.map(item)),
     doubtful.length > 1 && box("row end",
-      button(t("listIncludeAll"), { id: "list-include-all", class: "small plain" }, () => settle(doubtful, true)),
-      button(t("listLeaveOutAll"), { id: "list-leave-all", class: "small plain" }, () => settle(doubtful, false))));
+      button(t("listIncludeAll"), { id: "list-include-all", class: "small" }, () => settle(doubtful, true)),
+      button(t("listLeaveOutAll"), { id: "list-leave-all", class: "small" }, () => settle(doubtful, false))));
 }
