@@ -245,6 +245,8 @@ async function readDoubts(host) {
   await host.sees(`${MINUTES_CARD} .doubts`, "2");
   await host.sees(".doubt", `000, ${NAME}`);
   await host.sees(".doubt", host.texts.doubtOther);
+  await host.press("[data-kind=transcript] summary >> nth=0"); // the page forgets a transcript that it does not show
+  await host.sees("[data-kind=transcript]:not(:has(.reader > *))");
   await host.page.route("**/*-transcript.json", (route) => route.fulfill({ body: "cut off" }), { times: 1 });
   await host.press(PASSAGE);
   await host.sees(".excerpt", host.texts.transcriptNotLoaded);
@@ -257,7 +259,7 @@ async function readDoubts(host) {
 
 /** The host corrects the transcript, has the minutes written again, edits them and approves them. */
 async function review(host) {
-  assert(!(await host.page.isVisible(".share")), "a document that is not approved can be shared");
+  assert(!(await host.page.isVisible("[data-file=minutes]")), "a document that is not approved can be shared");
   await host.press("[data-kind=transcript] .edit");
   await host.page.fill("#speaker-0", "Odile Martin");
   await host.page.fill(".passage textarea >> nth=0", CORRECTION);
@@ -288,6 +290,8 @@ async function replay({ host, latecomer, models }) {
   await host.press("#open-recordings");
   await host.sees(".play");
   await host.check("minutes-failed", ".retry");
+  await host.press(".new-link summary");
+  await host.press("[data-file=recording] input", "Space");
   await host.press(".share");
   const sharedURL = await host.page.inputValue(".share-link input");
   models.writesMinutes = true;
@@ -304,8 +308,9 @@ async function replay({ host, latecomer, models }) {
   await latecomer.sees("[data-kind=recording]");
   assert(!(await latecomer.page.isVisible("[data-kind=minutes]")), "the link has minutes that the host has not added");
   await review(host);
-  await host.press(".share");
-  await host.sees(".share-link:not(:has(.share))");
+  await host.press(".share-link [data-file=minutes] input", "Space");
+  await host.press(".save-link");
+  await host.sees(".share-link:not(:has(.save-link))");
   await latecomer.page.reload();
   await latecomer.check("shared", "[data-kind=minutes] .reader", CORRECTION);
   await latecomer.sees(".entry", /\(\d+:\d\d\)/);

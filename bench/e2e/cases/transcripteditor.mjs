@@ -51,6 +51,8 @@ async function councilRecording(ctx) {
 /** Records and transcribes three utterances, and leaves the page on the meeting's files. */
 async function holdCouncil(page) {
   await page.fill("#name", "Salle");
+  await page.evaluate(() => fetch(`/m/api/meetings/${location.pathname.split("/")[2]}`,
+    { method: "PATCH", headers: { "Content-Type": "application/json" }, body: '{"attendance":true}' }));
   await page.uncheck("#with-camera");
   for (const control of ["#go", "#host-toggle", "#record"]) await page.click(control);
   await page.selectOption("#spoken-language", "fr");
@@ -161,8 +163,90 @@ async function correct(page, screenshot) {
   assert(vtt.includes("<v Lise>Lise: Contre &lt;b&gt;!"), vtt);
 }
 
-/** Returns how long the editor takes to open a long transcript, and to split its last passage. */
+const CARD = "[data-kind=transcript]", FIRST_PASSAGE = ".passage:first-child textarea";
+
+async function keepCorrections({ editing: { page, visit, check } }) {
+  await page.click(`${CARD} .edit`);
+  await page.fill(FIRST_PASSAGE, "Je propose d’ajourner.");
+  await page.fill("#speaker-0", "Odile Martin");
+  await page.goBack();
+  await shows(page, "dialog.editor", 0);
+  await page.goForward();
+  await shows(page, `${CARD} .unsaved-corrections`);
+  await page.reload();
+  await check("unsaved", `${CARD} .unsaved-corrections`);
+  await page.click(`${CARD} .approve`);
+  await check("pending", "#pending");
+  await page.click("#confirm-no");
+
+  const other = (await visit("deputy")).page;
+  await shows(other, "#open-settings");
+  await other.evaluate(() => { location.hash = "#recordings"; });
+  await other.click(`${CARD} .edit`);
+  await other.fill(FIRST_PASSAGE, "Je propose de délibérer.");
+  await other.fill("#speaker-1", "Marc Petit");
+  await page.click(`${CARD} .edit`);
+  await other.click("#save-changes");
+  await shows(other, "dialog.editor", 0);
+  await other.close();
+  await page.click("#save-changes");
+  await check("conflict", ".draft-notice", "Je propose de délibérer.");
+  await page.click("[data-draft=draftKeepMine]");
+  await page.click("#save-changes");
+  await shows(page, "dialog.editor, .unsaved-corrections", 0);
+  const [first, second] = JSON.parse(await page.evaluate(storedTranscript, "json")).segments;
+  const stored = [first.name, first.text, second.name].join("|");
+  assert(stored === "Odile Martin|Je propose d’ajourner.|Marc Petit", `stored ${stored}`);
+}
+
+async function searchAndAttend({ editing: { page, check } }) {
+  await page.fill(`${CARD} [role=searchbox]`, "SANS RESERVE");
+  await page.keyboard.press("Enter");
+  await page.waitForSelector(".transcript-search [role=status]:has-text(\"2 sur\")");
+  await check("search", ".reader mark[aria-current]", "sans réserve");
+  await page.click(".play-hit");
+  await until("the recording plays from the hit", 10, () =>
+    page.$eval(".player video", ({ played }) => played.length > 0 && played.start(0) > 1));
+  await page.click("#attendance-toggle");
+  await check("attendance", "#attendance-list tbody th", "Salle");
+}
+
+async function shareSubtitles({ editing: { page, visit, check } }) {
+  assert(await page.locator("[data-file=transcript]").count() === 0, "a transcript that is not approved can be shared");
+  await page.click(".new-link summary");
+  await page.check("[data-file=recording] input");
+  await check("new-link", ".share");
+  await page.click(".share");
+  const view = await visit("reader", await page.inputValue(".share-link input")), reader = view.page;
+  async function subtitles() {
+    await reader.click(".play");
+    await until("the shared recording plays", 10, () => reader.$eval(".player video", (video) => video.currentTime > 0));
+    return reader.$eval(".player video", ({ textTracks: [track] }) => [...track?.cues ?? []].map(({ text }) => text).join());
+  }
+  await page.click(`${CARD} .approve`);
+  await shows(page, `${CARD}[data-status=approved]`);
+  await reader.reload();
+  assert(await subtitles() === "", "a link without the transcript has subtitles");
+
+  await page.check(".share-link [data-file=transcript] input");
+  await check("link", ".save-link");
+  await page.click(".save-link");
+  await shows(page, ".save-link", 0);
+  await page.click(`${CARD} .edit`);
+  await page.fill(FIRST_PASSAGE, "Confidentiel.");
+  await page.click("#save-changes");
+  await shows(page, `${CARD}[data-status=edited]`);
+  await reader.reload();
+  await reader.waitForSelector(".reader li");
+  const text = await subtitles();
+  assert(text.includes("d’ajourner") && !text.includes("Confidentiel"), `the subtitles are ${text}`);
+  await check("shared", ".player video", undefined, view);
+  await reader.close();
+}
+
+/** Returns how long the editor takes to open a long transcript, to take words, and to split its last passage. */
 async function timeLongTranscript(page, length) {
+  await page.evaluate(() => sessionStorage.clear()); // the corrections to the previous one
   await page.reload();
   await shows(page, "[data-kind=transcript] .edit");
   await page.evaluate((count, send = window.fetch) => {
@@ -182,9 +266,12 @@ async function timeLongTranscript(page, length) {
   };
   const opening = await time(() => editor.press("[data-kind=transcript] .edit"), length);
   const renaming = await time(() => editor.name(0, "Odile"), length);
+  await editor.cursor(length - 1, 0);
+  const typing = await time(() => page.keyboard.type("Oui. "), length);
   await editor.cursor(length - 1, 20);
   const splitting = await time(() => editor.keys("Enter"), length + 1);
-  return `opens in ${opening} ms, takes a name of 5 letters in ${renaming} ms, splits in ${splitting} ms`;
+  return `opens in ${opening} ms, takes a name of 5 letters in ${renaming} ms and a word of 5 in ${typing} ms, ` +
+    `splits in ${splitting} ms`;
 }
 
 const editing = (browserName) => async (ctx) => {
@@ -202,8 +289,8 @@ const editing = (browserName) => async (ctx) => {
     },
   });
   const link = deployment.served.nodes.paris.page + (await deployment.createMeeting()).host;
-  const visit = async (browser, name, options) => {
-    const view = await open(await browser, name, link, deployment.out, options);
+  const visit = async (browser, name, options, url = link) => {
+    const view = await open(await browser, name, url, deployment.out, options);
     ctx.undo.push(view.close);
     return view;
   };
@@ -220,7 +307,18 @@ const editing = (browserName) => async (ctx) => {
   }
   await correct(page, screenshot);
   assert(findings.size === 0, [...findings].join("\n"));
-  page.on("dialog", (dialog) => dialog.accept()); // a reload discards the changes
+  ctx.editing = {
+    page,
+    visit: (name, url) => visit(deployment.chromium(), name, { locale: "fr", ...DESKTOP }, url),
+    async check(name, selector, text, view = chair) {
+      await new KeyboardUser(view, findings, ctx.out).check(`files-${name}`, selector, text);
+      assert(findings.size === 0, [...findings].join("\n"));
+    },
+  };
+};
+
+const timing = (browserName) => async (ctx) => {
+  const { page } = ctx.editing;
   for (const length of LONG_TRANSCRIPTS) {
     ctx.report.figure(`${length} passages in ${browserName}`, await timeLongTranscript(page, length));
   }
@@ -228,5 +326,11 @@ const editing = (browserName) => async (ctx) => {
 
 /** @param {"Chromium" | "Firefox"} browser */
 export default (browser) => [
-  { name: "the host names voices, and splits, merges and inserts passages", seconds: 150, run: editing(browser) },
+  { name: "the host names voices, and splits, merges and inserts passages", seconds: 150, vital: true, run: editing(browser) },
+  ...browser === "Chromium" ? [
+    { name: "corrections outlast Back, a reload and another host's save", seconds: 90, vital: true, run: keepCorrections },
+    { name: "the host searches the transcript, plays a hit and reads the attendance list", seconds: 60, run: searchAndAttend },
+    { name: "the shared player has the subtitles that the host has approved and shared", seconds: 90, run: shareSubtitles },
+  ] : [],
+  { name: "long transcripts open and take corrections", seconds: 120, run: timing(browser) },
 ];

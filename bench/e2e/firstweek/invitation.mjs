@@ -106,7 +106,7 @@ async function afterwards(ctx) {
   await shows(guest, "#recording", "recorded");
   const playedFor = () => host.$eval("#sounds audio", (audio) => audio.currentTime).catch(() => 0), start = await playedFor();
   await until("there is audio to record", 5, async () => await playedFor() > start + 3);
-  await press(host, "#end", "#confirm-yes", "#open-recordings", ".share");
+  await press(host, "#end", "#confirm-yes", "#open-recordings", ".new-link summary", "[data-file=recording] input", ".share");
   await shows(host, ".share-link");
   const list = await download(host, "#attendance-file");
   assert(/"Former names"\r\n"host","Host",.*"\d+",""\r\n"'=guest",.*"\d+",""\r\n$/.test(list), list);
@@ -114,8 +114,8 @@ async function afterwards(ctx) {
   await press(reader, ".play");
   await until("the shared recording plays", 5, () => reader.$eval(".player video", (video) => video.currentTime > 0));
   await host.bringToFront();
-  await press(host, ".unshare");
-  await shows(host, ".share");
+  await press(host, ".unshare", "#confirm-yes");
+  await shows(host, ".share-link", 0);
   await reader.reload();
   await shows(reader, "#outcome[data-reason=not_found]");
 }

@@ -51,7 +51,7 @@ func (s *Service) erase(rows []visitRow) {
 }
 
 // rowsOf reads all lists. A stored visit may lack the user ID, so it also recognizes the user's pseudonyms: the
-// current ones, and those in their identities, which cover links that were revoked since.
+// current and the lasting ones, and those in their identities, which cover links that were revoked since.
 func (s *Service) rowsOf(who activity.Person) []visitRow {
 	if who.User == "" {
 		return nil
@@ -68,6 +68,7 @@ func (s *Service) rowsOf(who activity.Person) []visitRow {
 		meeting = row.Value.Meeting
 		if m := s.api.Directory.Get(meeting); m != nil {
 			persons[credentials.UserAttendee(m, rights.User, who.User).Person()] = true
+			persons[credentials.LastingPerson(m, credentials.UserSubject(who.User))] = true
 		}
 	}
 	delete(persons, "")

@@ -1,60 +1,48 @@
 // @ts-check
 // The passages of the transcript that the user has opened beside entries of minutes.
 import { failure, t } from "../../../web/page/i18n.js";
-import { Store } from "../../../web/page/state/store.js";
 import { codeOf } from "../client/api.js";
-import { excerpt } from "./evidence.js";
+import { documentOf, retryDocuments } from "./documents.js";
+import { excerpt, transcriptOf } from "./evidence.js";
+
+/** @import { Files } from "./files.js" */
 
 /**
+ * @typedef {{minutes: import("./timeline.js").Item, span: import("./evidence.js").Span}} Citation
  * @typedef {{status: "loading"} | {status: "failed", reason: string} |
  *   {status: "loaded", language?: string} & ReturnType<typeof excerpt>} Excerpt
  */
 
 /**
- * @typedef {object} State
- * @property {Map<string, Excerpt>} open by the key of their entry
+ * @param {Files} state
+ * @param {string} key of the entry
+ * @param {Citation} citation
  */
-
-/** @extends {Store<State>} */
-export class Excerpts extends Store {
-  #load;
-
-  /** @param {() => Promise<import("./timeline.js").Transcript>} load rejects with "not_found" if it was deleted */
-  constructor(load) {
-    super({ open: new Map() });
-    this.#load = load;
+export function toggleExcerpt(state, key, citation) {
+  if (key in state.excerpts) {
+    delete state.excerpts[key];
+    return;
   }
+  state.excerpts[key] = citation;
+  retryDocuments(state);
+}
 
-  /**
-   * @param {string} key
-   * @param {import("./evidence.js").Span} span
-   */
-  async toggle(key, span) {
-    if (this.state.open.has(key)) return this.set({ open: new Map([...this.state.open].filter(([k]) => k !== key)) });
-    /** @type {Excerpt} */
-    const loading = { status: "loading" };
-    this.#put(key, loading);
-    const loaded = await this.#read(span);
-    if (this.state.open.get(key) === loading) this.#put(key, loaded);
-  }
+/** @param {Readonly<Files>} state */
+export const citedTranscripts = ({ excerpts, items }) =>
+  Object.values(excerpts).flatMap(({ minutes }) => transcriptOf(minutes, items) ?? []);
 
-  /**
-   * @param {string} key
-   * @param {Excerpt} shown
-   */
-  #put(key, shown) { this.set({ open: new Map(this.state.open).set(key, shown) }); }
-
-  /**
-   * @param {import("./evidence.js").Span} span
-   * @returns {Promise<Excerpt>}
-   */
-  async #read(span) {
-    try {
-      const { segments, language } = await this.#load();
-      return { status: "loaded", language, ...excerpt(segments ?? [], span) };
-    } catch (err) {
-      if (codeOf(err) === "not_found") return { status: "failed", reason: t("transcriptDeleted") };
-      return { status: "failed", reason: `${t("transcriptNotLoaded")} ${failure(err)}` };
-    }
-  }
+/**
+ * Returns an open excerpt, with the corrections that the transcript has now.
+ * @param {Readonly<Files>} state
+ * @param {string} key of the entry
+ * @returns {Excerpt | undefined}
+ */
+export function excerptOf(state, key) {
+  if (!(key in state.excerpts)) return undefined;
+  const { minutes, span } = state.excerpts[key], item = transcriptOf(minutes, state.items);
+  const { content, error } = item ? documentOf(state, item) : {};
+  if (!item || codeOf(error) === "not_found") return { status: "failed", reason: t("transcriptDeleted") };
+  if (error) return { status: "failed", reason: `${t("transcriptNotLoaded")} ${failure(error)}` };
+  if (!content) return { status: "loading" };
+  return { status: "loaded", language: content.language, ...excerpt(content.segments ?? [], span) };
 }

@@ -1,71 +1,67 @@
 // @ts-check
-// Minutes while a host corrects them.
-import { Feedback } from "../../../web/page/state/feedback.js";
-import { Store } from "../../../web/page/state/store.js";
-import { readDocument } from "../client/files.js";
+// Minutes while a host corrects them. The participants, the summary and each list are one field of the form.
+import { editFields, valuesOf } from "../../../web/page/state/drafts.js";
 import { entriesOf } from "./evidence.js";
-import { Excerpts } from "./excerpts.js";
 
+/** @import { Drafts, Fields, Form } from "../../../web/page/state/drafts.js" */
+/** @import { MinutesEditor } from "./documenteditor.js" */
 /** @import { Entry, Minutes } from "./evidence.js" */
 
-/**
- * @typedef {"decisions" | "actions" | "superseded"} Section
- * @typedef {{participants: string, summary: string} & Record<Section, Entry[]>} State one participant on each line
- */
+/** @typedef {"decisions" | "actions" | "superseded"} Section */
 
 /**
- * @param {State} state
+ * @param {Minutes} minutes
+ * @returns {Fields} with one participant on each line
+ */
+export function fieldsOfMinutes(minutes) {
+  const { decisions, actions } = entriesOf(minutes), timed = (/** @type {Entry} */ { text, time }) => ({ text, time });
+  return {
+    participants: (minutes.participants ?? []).join("\n"), summary: minutes.summary,
+    decisions: decisions.map(timed), actions: actions.map(timed), superseded: minutes.superseded ?? [],
+  };
+}
+
+/**
+ * Returns a section as the host has edited it, with the evidence of the stored entries.
+ * @param {Readonly<{drafts: Drafts}>} state
+ * @param {MinutesEditor} editor
+ * @param {Section} section
+ * @returns {Entry[]}
+ */
+export function sectionOf(state, { minutes, form }, section) {
+  const stored = entriesOf(minutes)[section];
+  return valuesOf(state, form)[section].map((/** @type {Entry} */ entry, /** @type {number} */ i) =>
+    (stored[i]?.time === entry.time ? { ...stored[i], ...entry } : entry));
+}
+
+/**
+ * @param {{drafts: Drafts}} state
+ * @param {Form} form
  * @param {Section} section
  * @param {number} index
  * @param {string} text the server removes an entry without any
  */
-export function setEntry(state, section, index, text) {
-  state[section] = state[section].with(index, { ...state[section][index], text });
+export function setEntry(state, form, section, index, text) {
+  const entries = valuesOf(state, form)[section];
+  editFields(state, form, { [section]: entries.with(index, { ...entries[index], text }) });
 }
 
 /**
- * @param {State} state
+ * @param {{drafts: Drafts}} state
+ * @param {Form} form
  * @param {Section} section
  */
-export function addEntry(state, section) {
-  state[section] = [...state[section], { text: "", time: 0 }];
+export function addEntry(state, form, section) {
+  editFields(state, form, { [section]: [...valuesOf(state, form)[section], { text: "", time: 0 }] });
 }
 
-/** @extends {Store<State>} */
-export class MinutesEditor extends Store {
-  feedback = new Feedback();
-  #save;
-  #initial;
-
-  /** @param {import("./filecard.js").FileCard} card */
-  static async open(card) {
-    const { editions } = card.state, minutes = await readDocument(card.context.client, editions.shown);
-    const excerpts = new Excerpts(() => card.transcript());
-    return new MinutesEditor(minutes, excerpts, (correction) => card.review(editions, "edit", correction));
-  }
-
-  /**
-   * @param {Minutes} minutes
-   * @param {Excerpts} excerpts
-   * @param {(correction: object) => Promise<void>} save
-   */
-  constructor(minutes, excerpts, save) {
-    super({ participants: (minutes.participants ?? []).join("\n"), summary: minutes.summary, ...entriesOf(minutes) });
-    this.minutes = minutes;
-    this.excerpts = excerpts;
-    this.#save = save;
-    this.#initial = this.state;
-  }
-
-  get changed() { return JSON.stringify(this.state) !== JSON.stringify(this.#initial); }
-
-  save() {
-    const { summary, participants, decisions, actions, superseded } = this.state;
-    /** @param {Entry} entry */
-    const timed = ({ text, time }) => ({ text, time });
-    return this.#save({
-      summary, participants: participants.split("\n"), decisions: decisions.map(timed), actions: actions.map(timed),
-      superseded: superseded.map((entry, i) => ({ ...this.minutes.superseded?.[i], ...timed(entry) })),
-    });
-  }
+/**
+ * Returns a drafting.Correction. It has the whole text, but only applies to the version from which the unchanged
+ * fields come.
+ * @param {Readonly<{drafts: Drafts}>} state
+ * @param {MinutesEditor} editor
+ */
+export function correctionOf(state, { form }) {
+  const values = valuesOf(state, form);
+  return { ...values, participants: values.participants.split("\n") };
 }

@@ -1,89 +1,72 @@
 // @ts-check
-// Plays passages of a transcript from the meeting's recordings.
-import { failure, t } from "../../../web/page/i18n.js";
-import { Feedback } from "../../../web/page/state/feedback.js";
-import { Store } from "../../../web/page/state/store.js";
+// Plays passages of the transcript that a host corrects, from the meeting's recordings.
 import { ApiError } from "../client/api.js";
 import { sourceOf } from "../client/files.js";
+import { fail, runTask } from "./loop/tasks.js";
+import { playableOf, urlOf } from "./playback.js";
 import { locate } from "./timeline.js";
 
-/** @import { Item, Transcript } from "./timeline.js" */
+/** @import { Recordings } from "./recordings.js" */
 
 /**
- * Resolves when the clip has ended or the signal has aborted. Its times are in seconds.
- * @typedef {(clip: {source: string, start: number, end: number}, signal: AbortSignal) => Promise<void>} PlayClip
+ * @typedef {object} Clips
+ * @property {(clip: {source: string, start: number, end: number}) => Promise<void>} play resolves when the clip has
+ *   ended or was stopped. Its times are in seconds.
+ * @property {() => void} stop
+ *
+ * @typedef {{start: number, end: number}} Span in seconds of the transcript
  */
 
 /** In seconds before and after a passage, because its times are estimates. */
 const MARGIN = 0.25;
 
+/** @param {Readonly<Recordings>} state */
+const editorOf = ({ editor }) => (editor?.kind === "transcript" ? editor : undefined);
+
 /**
- * @typedef {object} State
- * @property {string} playing the name of the control that is shown as pressed, or ""
+ * Returns where a recording has a passage.
+ * @param {Readonly<Recordings>} state
+ * @param {Span} passage
  */
+export function clipOf(state, passage) {
+  const editor = editorOf(state);
+  return editor && locate(editor.transcript, passage, playableOf(state));
+}
 
-/** @extends {Store<State>} */
-export class PassagePlayer extends Store {
-  feedback = new Feedback();
-  #context;
-  #transcript;
-  #recordings;
-  #playClip;
-  /** @type {Map<Item, Promise<string>>} */
-  #sources = new Map();
-  #playback = new AbortController();
+/** @param {Recordings} state */
+export function stopClip(state) {
+  const editor = editorOf(state);
+  if (!editor?.playing) return;
+  editor.playing = undefined;
+  runTask(state, ({ clips }) => clips.stop());
+}
 
-  /**
-   * @param {Pick<import("./filecard.js").FileContext, "client" | "signal">} context
-   * @param {Transcript} transcript
-   * @param {Item[]} items of the meeting
-   * @param {PlayClip} playClip
-   */
-  constructor(context, transcript, items, playClip) {
-    super({ playing: "" });
-    this.#context = context;
-    this.#transcript = transcript;
-    this.#recordings = items.filter(({ kind, state }) => kind === "recording" && state === "ready");
-    this.#playClip = playClip;
+/**
+ * Plays a passage, or stops if the same control has started it. The action lasts as long as the clip.
+ * @param {Recordings} state
+ * @param {string} control
+ * @param {Span} passage
+ */
+export function toggleClip(state, control, passage) {
+  const editor = editorOf(state), found = clipOf(state, passage), stops = editor?.playing?.control === control;
+  stopClip(state);
+  if (!editor || !found || stops) return;
+  const playing = editor.playing = { control }, { recording } = found, known = editor.sources[recording.id];
+  /** @type {(later: Recordings) => ReturnType<typeof editorOf>} */
+  const stillPlaying = (later) => (editorOf(later)?.playing === playing ? editorOf(later) : undefined);
+  /** @type {(later: Recordings, err: unknown) => void} */
+  function failed(later, err) {
+    const current = stillPlaying(later);
+    if (!current) return;
+    current.sources = {}; // the next attempt may need another node
+    stopClip(later);
+    fail(later, err instanceof ApiError ? err : Object.assign(new Error("playback failed"), { kind: "playbackFailed" }));
   }
-
-  /** @param {{start: number, end: number}} passage */
-  has(passage) { return Boolean(locate(this.#transcript, passage, this.#recordings)); }
-
-  /**
-   * Plays a passage, or stops if the same control has started it.
-   * @param {string} control
-   * @param {{start: number, end: number}} passage
-   */
-  async toggle(control, passage) {
-    const found = locate(this.#transcript, passage, this.#recordings), stops = this.state.playing === control;
-    this.stop();
-    if (stops || !found) return;
-    this.#playback = new AbortController();
-    const { signal } = this.#playback;
-    this.set({ playing: control });
-    this.feedback.error("");
-    try {
-      const clip = { start: Math.max(0, found.start - MARGIN), end: found.end + MARGIN };
-      const source = await this.#sourceOf(found.recording);
-      if (!signal.aborted) await this.#playClip({ source, ...clip }, signal);
-    } catch (err) {
-      this.#sources.clear(); // the next attempt may need another node
-      if (!signal.aborted) this.feedback.error(err instanceof ApiError ? failure(err) : t("playbackFailed"));
-    }
-    if (!signal.aborted) this.stop();
-  }
-
-  /** @param {Item} recording */
-  #sourceOf(recording) {
-    const { client, signal } = this.#context;
-    const source = this.#sources.get(recording) ?? sourceOf(client, recording.formats?.[0].url ?? "", signal);
-    this.#sources.set(recording, source);
-    return source;
-  }
-
-  stop() {
-    this.#playback.abort();
-    this.set({ playing: "" });
-  }
+  runTask(state, ({ client, signal }) => known ?? sourceOf(client, urlOf(recording), signal), (later, source) => {
+    const current = stillPlaying(later);
+    if (!current) return;
+    current.sources = { ...current.sources, [recording.id]: source };
+    const clip = { source, start: Math.max(0, found.start - MARGIN), end: found.end + MARGIN };
+    runTask(later, ({ clips }) => clips.play(clip), (ended) => stillPlaying(ended) && stopClip(ended), failed);
+  }, failed);
 }

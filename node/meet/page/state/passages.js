@@ -1,31 +1,13 @@
 // @ts-check
-// A transcript while a host corrects it: its voices, its passages and their times, and the transitions that edit them.
-import { speakerOf } from "./timeline.js";
+// How a host corrects a transcript: each edit returns the fields that it changes; see passagefields.js.
+import { passageID, wordsOf } from "./passagefields.js";
+
+/** @import { Draft, Passage, Voice, Words } from "./passagefields.js" */
 
 /**
- * @typedef {object} Voice voices with the same name become one speaker when the transcript is saved
- * @property {string} name
- * @property {string} label its name when the editor opened, or when the host added it
- * @property {boolean} [added]
- *
- * @typedef {object} Passage
- * @property {number} id
- * @property {number} start in seconds, like end
- * @property {number} end
- * @property {number} voice its index
- * @property {string} text
- * @property {boolean} [missing] it was a gap
- * @property {number} [index] of the stored segment that it replaces
- * @property {number} [source] the index of the stored segment from which it was split
- * @property {boolean} [estimated] it was inserted, so its duration follows its text
- *
- * @typedef {object} Draft
- * @property {Voice[]} voices
- * @property {Passage[]} passages in the order of their start times
- * @property {Passage[]} stored
- * @property {number[]} merged the indexes of the stored segments that were merged into others
- * @property {number} current the ID of the passage that the host works on
- * @property {number} nextID
+ * @typedef {object} Edit
+ * @property {import("../../../web/page/state/drafts.js").Fields} fields none if the edit is not possible
+ * @property {string} [current] the ID of the passage on which the host continues
  */
 
 /** The server allows 256 and 4,096 bytes, and a character can take three. */
@@ -37,19 +19,8 @@ const SPEECH_RATE = 15;
 /** The limits of an inserted passage's duration, in seconds. */
 const MIN_DURATION = 1, MAX_DURATION = 30;
 
-/**
- * @param {import("./timeline.js").Segment[]} segments
- * @returns {Draft}
- */
-export function draftOf(segments) {
-  const labels = [...new Set(segments.map(speakerOf))];
-  const stored = segments.map((segment, index) => {
-    const { start, end, text, missing } = segment;
-    return { id: index, index, start, end, text, missing, voice: labels.indexOf(speakerOf(segment)) };
-  });
-  const voices = labels.map((label) => ({ label, name: label }));
-  return { voices, passages: stored, stored, merged: [], current: 0, nextID: stored.length };
-}
+/** @type {(seconds: number) => number} The server stores whole milliseconds. */
+const rounded = (seconds) => Math.round(1000 * seconds) / 1000;
 
 /**
  * Returns a name as the server stores it.
@@ -75,7 +46,7 @@ export const samplesOf = ({ passages }, voice) =>
 
 /**
  * @param {Draft} draft
- * @param {number} id
+ * @param {string} id
  * @returns {{position: number, passage: Passage, next: Passage | undefined}}
  */
 export function find({ passages }, id) {
@@ -84,67 +55,60 @@ export function find({ passages }, id) {
 }
 
 /**
- * @param {Draft} draft
- * @param {number} id
- * @param {Partial<Passage>} changes
+ * @param {Passage} passage
+ * @param {Partial<Words>} changes
  */
-function change(draft, id, changes) {
-  const { position, passage } = find(draft, id);
-  draft.passages = draft.passages.with(position, { ...passage, ...changes });
-}
+const change = (passage, changes) => ({ [`words ${passage.id}`]: wordsOf({ ...passage, ...changes }) });
 
 /**
  * The new passage becomes the current one.
  * @param {Draft} draft
  * @param {number} position
- * @param {Omit<Passage, "id">} passage
+ * @param {Words & {start: number, voice: number}} passage
+ * @returns {Edit}
  */
-function add(draft, position, passage) {
-  draft.current = draft.nextID++;
-  draft.passages = draft.passages.toSpliced(position, 0, { ...passage, id: draft.current });
+function add({ passages, voices }, position, passage) {
+  const { start, voice } = passage;
+  const [below, above] = [passages[position - 1], passages[position]].map((p) => (p?.start === start ? p.rank : NaN));
+  const rank = [(below + above) / 2, below + 1, above - 1].find(Number.isFinite) ?? 0, id = passageID(start, rank);
+  return { current: id, fields: { [`words ${id}`]: wordsOf(passage), [`speaker ${id}`]: voices[voice].key } };
 }
 
-/**
- * @param {Draft} draft
- * @param {number} voice
- * @param {string} name
- */
-export function rename(draft, voice, name) {
-  draft.voices = draft.voices.with(voice, { ...draft.voices[voice], name });
-}
+/** @type {(draft: Draft, voice: number, name: string) => Edit} */
+export const rename = ({ voices }, voice, name) => ({ fields: { [voices[voice].field]: name } });
 
-/**
- * @param {Draft} draft
- * @param {number} id
- * @param {number} voice
- */
-export function reassign(draft, id, voice) {
-  change(draft, id, { voice });
-}
+/** @type {(draft: Draft, id: string, voice: number) => Edit} */
+export const reassign = ({ voices }, id, voice) => ({ fields: { [`speaker ${id}`]: voices[voice].key } });
 
 /**
  * Gives a passage to the voice with a name, which it adds if there is none.
  * @param {Draft} draft
- * @param {number} id
+ * @param {string} id
  * @param {string} name
+ * @returns {Edit}
  */
 export function reassignByName(draft, id, name) {
   const known = draft.voices.findIndex((voice) => nameOf(voice) === nameOf({ name }));
-  if (known < 0) draft.voices = [...draft.voices, { label: name, name, added: true }];
-  reassign(draft, id, known < 0 ? draft.voices.length - 1 : known);
+  if (known >= 0) return reassign(draft, id, known);
+  const taken = new Set(draft.voices.map((voice) => voice.key));
+  let key = `+ ${name}`;
+  while (taken.has(key)) key = `+${key}`; // of a voice that was added with this name, and then renamed
+  return { fields: { [`speaker ${id}`]: key } };
 }
 
 /**
  * @param {Draft} draft
- * @param {number} id
+ * @param {string} id
  * @param {string} text
+ * @returns {Edit}
  */
 export function setText(draft, id, text) {
-  const { passage: { start, end, estimated }, next } = find(draft, id), pause = (next?.start ?? Infinity) - start;
+  const { passage, next } = find(draft, id), { start, end, estimated } = passage;
+  const pause = (next?.start ?? Infinity) - start;
   const duration = Math.max(MIN_DURATION, Math.min(text.length / SPEECH_RATE, MAX_DURATION));
   // Without a pause to fit in, the words were said at the same time as the next passage.
-  const estimate = start + (pause >= MIN_DURATION ? Math.min(duration, pause) : duration);
-  change(draft, id, { text, end: estimated ? estimate : end });
+  const estimate = rounded(start + (pause >= MIN_DURATION ? Math.min(duration, pause) : duration));
+  return { fields: change(passage, { text, end: estimated ? estimate : end }) };
 }
 
 /**
@@ -157,18 +121,21 @@ export const halvesOf = ({ text }, offset) => [text.slice(0, offset).trim(), tex
 /**
  * Divides a passage's time in proportion to its text, unless one half would have no words.
  * @param {Draft} draft
- * @param {number} id
+ * @param {string} id
  * @param {number} offset
+ * @returns {Edit}
  */
 export function split(draft, id, offset) {
   const { position, passage } = find(draft, id), { start, end, voice } = passage;
   const [head, tail] = halvesOf(passage, offset);
-  if (!head || !tail) return;
-  const time = Math.min(end, start + (end - start) * (head.length / (head.length + tail.length)));
-  change(draft, id, { end: time, text: head, estimated: false });
+  if (!head || !tail) return { fields: {} };
+  const share = head.length / (head.length + tail.length);
+  const time = Math.max(start, Math.min(end, rounded(start + (end - start) * share)));
   let later = position + 1;
   while (draft.passages[later]?.start < time) later++; // another participant can speak during the first half
-  add(draft, later, { start: time, end, voice, text: tail, source: passage.index ?? passage.source });
+  const source = passage.index === undefined ? passage.source : id;
+  const { current, fields } = add(draft, later, { start: time, end, voice, text: tail, source });
+  return { current, fields: { ...change(passage, { end: time, text: head, estimated: undefined }), ...fields } };
 }
 
 /** @type {(first: Passage, second: Passage) => string} */
@@ -176,7 +143,7 @@ const joined = (first, second) => `${first.text.trim()} ${second.text.trim()}`.t
 
 /**
  * @param {Draft} draft
- * @param {number} id
+ * @param {string} id
  * @returns {"last" | "gap" | "pause" | "length" | undefined} why the next passage cannot be appended to this one
  */
 export function mergeRefusal(draft, id) {
@@ -190,15 +157,19 @@ export function mergeRefusal(draft, id) {
 /**
  * Appends the next passage to this one, which keeps its voice.
  * @param {Draft} draft
- * @param {number} id
+ * @param {string} id
+ * @returns {Edit}
  */
 export function merge(draft, id) {
-  const { position, passage, next } = find(draft, id);
-  if (!next || mergeRefusal(draft, id)) return;
-  change(draft, id, { text: joined(passage, next), end: Math.max(passage.end, next.end), estimated: false });
-  draft.passages = draft.passages.toSpliced(position + 1, 1);
-  draft.current = id;
-  if (next.index !== undefined) draft.merged = [...draft.merged, next.index];
+  const { passage, next } = find(draft, id);
+  if (!next || mergeRefusal(draft, id)) return { fields: {} };
+  const words = { text: joined(passage, next), end: Math.max(passage.end, next.end), estimated: undefined };
+  /** @type {Edit["fields"]} */
+  const fields = change(passage, { ...words, joined: true }), stored = draft.stored.passages.get(next.id);
+  fields[`words ${next.id}`] = stored && { into: id };
+  fields[`speaker ${next.id}`] = stored && draft.voices[stored.voice].key;
+  for (const [earlier, into] of draft.merged) if (into === next.id) fields[`words ${earlier}`] = { into: id };
+  return { current: id, fields };
 }
 
 /**
@@ -206,12 +177,13 @@ export function merge(draft, id) {
  * @param {Draft} draft
  * @param {number} position in the list
  * @param {number} voice
+ * @returns {Edit}
  */
 export function insert(draft, position, voice) {
   const previous = draft.passages[position - 1], nextStart = draft.passages[position]?.start ?? Infinity;
-  const opening = nextStart === Infinity ? 0 : Math.max(0, nextStart - MIN_DURATION);
+  const opening = nextStart === Infinity ? 0 : Math.max(0, rounded(nextStart - MIN_DURATION));
   const start = Math.min(previous?.end ?? opening, nextStart);
-  add(draft, position, { start, end: start + MIN_DURATION, voice, text: "", estimated: true });
+  return add(draft, position, { start, end: rounded(start + MIN_DURATION), voice, text: "", estimated: true });
 }
 
 /**
@@ -222,18 +194,18 @@ export function revisionOf({ voices, passages, stored, merged }) {
   const renames = voices.filter(({ name, label, added }) => !added && name !== label)
     .map(({ label, name }) => ({ from: label, to: name }));
   /** @type {object[]} */
-  const changes = merged.map((index) => ({ index, merged: true })), insertions = [];
+  const changes = [...stored.passages.values()].filter(({ id }) => merged.has(id)).map(({ index }) => ({ index, merged: true }));
+  const insertions = [];
   let before = 0;
-  for (const { index, source, start, end, voice, text } of passages) {
-    const { name } = voices[voice];
-    if (index === undefined) {
-      if (text.trim()) insertions.push({ before, source, start, end, name, text });
+  for (const { id, source, start, end, voice, text } of passages) {
+    const { name } = voices[voice], old = stored.passages.get(id);
+    if (old?.index === undefined) {
+      if (text.trim()) insertions.push({ before, source: stored.passages.get(source ?? "")?.index, start, end, name, text });
       continue;
     }
-    const old = stored[index];
     const differs = name !== voices[old.voice].name || text !== old.text || end !== old.end;
-    if (differs) changes.push({ index, end, name, text });
-    before = index + 1;
+    if (differs) changes.push({ index: old.index, end, name, text });
+    before = old.index + 1;
   }
   return { renames, changes, insertions };
 }

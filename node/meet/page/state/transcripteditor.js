@@ -1,15 +1,17 @@
 // @ts-check
-// The editor of a transcript: the draft, the sample of each voice, and the actions that the host's controls start.
+// The editor of a transcript: the sample of each voice, the current passage, and the host's edits.
 import { t } from "../../../web/page/i18n.js";
-import { Store } from "../../../web/page/state/store.js";
-import { ApiError, codeOf } from "../client/api.js";
-import { readDocument } from "../client/files.js";
-import { PassagePlayer } from "./passageplayer.js";
-import {
-  draftOf, find, halvesOf, insert, merge, mergeRefusal, reassignByName, revisionOf, samplesOf, split,
-} from "./passages.js";
+import { editFields } from "../../../web/page/state/drafts.js";
+import { formatDuration } from "./format.js";
+import { draftOf, fieldsOf, partsOf, placeOf, storedOf } from "./passagefields.js";
+import { clipOf, stopClip } from "./passageplayer.js";
+import { find, halvesOf, insert, merge, mergeRefusal, samplesOf, split } from "./passages.js";
 
-/** @import { Draft, Passage } from "./passages.js" */
+/** @import { Fields } from "../../../web/page/state/drafts.js" */
+/** @import { TranscriptEditor } from "./documenteditor.js" */
+/** @import { Draft, Passage } from "./passagefields.js" */
+/** @import { Edit } from "./passages.js" */
+/** @import { Recordings } from "./recordings.js" */
 /** @import { Transcript } from "./timeline.js" */
 
 /**
@@ -19,155 +21,170 @@ import {
  * @property {Passage} [passage] as it was when it was chosen, so that screen readers do not repeat each correction
  * @property {boolean} more whether the voice has other passages
  *
- * @typedef {Draft & {samples: Sample[], tool?: Tool}} State the tool is the tab stop of the current passage's toolbar
+ * @typedef {object} Outcome of the last split, merge or insertion
+ * @property {string} [refusal]
+ * @property {string} [confirmation]
+ * @property {number} [caret] its place in the current passage
+ *
+ * @typedef {object} Passages
+ * @property {Transcript} transcript as it is stored
+ * @property {Draft} draft
+ * @property {Fields} [applied] the edits that the draft has
+ * @property {string} [current] the ID of the passage that the host works on
+ * @property {Tool} [tool] the tab stop of the current passage's toolbar
+ * @property {Record<string, Sample>} samples by the key of a voice
+ * @property {Outcome} outcome
+ * @property {{control: string}} [playing] the control that is shown as pressed
+ * @property {Record<string, string>} sources by the ID of a recording
  */
 
-/** In bytes. The server reads 512 KiB, which includes the version. */
-const REVISION_SIZE_LIMIT = 511 * 1024;
 /** The player's name for the current passage's button. */
 export const PASSAGE_CONTROL = "passage";
 
 /**
- * Shows a voice's next sample. Those that can be played come first.
- * @param {State} state
- * @param {number} voice
- * @param {(passage: Passage) => boolean} playable
+ * For the transitions and views of the editor's dialog, which only exists while there is one.
+ * @param {Readonly<Recordings>} state
  */
-function nextSample(state, voice, playable) {
-  const all = samplesOf(state, voice), ordered = [...new Set([...all.filter(playable), ...all])];
-  const shown = ordered.findIndex(({ id }) => id === state.samples[voice]?.passage?.id);
-  const sample = { passage: ordered[(shown + 1) % ordered.length], more: ordered.length > 1 };
-  state.samples = state.samples.toSpliced(voice, 1, sample);
+export const editorOf = ({ editor }) => /** @type {TranscriptEditor} */ (editor);
+
+/**
+ * Returns the editor's state for a version of the transcript. A host who is already editing keeps their place.
+ * @param {Readonly<Recordings>} state
+ * @param {Transcript} transcript
+ * @param {Fields} edits
+ * @returns {Passages & {stored: Fields}}
+ */
+export function loadTranscript({ editor }, transcript, edits) {
+  const stored = storedOf(transcript.segments ?? []), draft = draftOf(stored, edits);
+  const { current = draft.passages[0]?.id, tool, playing, sources = {} } = editor?.kind === "transcript" ? editor : {};
+  return { transcript, draft, current, tool, playing, sources, samples: {}, outcome: {}, stored: fieldsOf(stored, edits) };
 }
 
-/** @extends {Store<State>} */
-export class TranscriptEditor extends Store {
-  #save;
+/**
+ * Those that can be played come first.
+ * @param {Recordings} state
+ * @param {number} voice
+ */
+function chooseSample(state, voice) {
+  const editor = editorOf(state), { key } = editor.draft.voices[voice], all = samplesOf(editor.draft, voice);
+  const ordered = [...new Set([...all.filter((passage) => clipOf(state, passage)), ...all])];
+  const shown = ordered.findIndex(({ id }) => id === editor.samples[key]?.passage?.id);
+  const sample = { passage: ordered[(shown + 1) % ordered.length], more: ordered.length > 1 };
+  editor.samples = { ...editor.samples, [key]: sample };
+}
 
-  /**
-   * @param {import("./filecard.js").FileCard} card
-   * @param {import("./passageplayer.js").PlayClip} playClip
-   */
-  static async open(card, playClip) {
-    const { editions } = card.state, { client } = card.context;
-    const [transcript, { items }] = await Promise.all([
-      readDocument(client, editions.shown), client.request("GET", "/files"),
-    ]);
-    const player = new PassagePlayer(card.context, transcript, items, playClip);
-    return new TranscriptEditor(transcript, player, (correction) => card.review(editions, "edit", correction));
-  }
+/**
+ * Keeps the passages in step with the draft, however that has changed, and gives each voice a sample.
+ * @param {Recordings} state
+ */
+export function applyCorrections(state) {
+  const { editor } = state;
+  if (editor?.kind !== "transcript") return;
+  const edits = state.drafts[editor.form.key]?.edits;
+  if (edits !== editor.applied) Object.assign(editor, { applied: edits, draft: draftOf(editor.draft.stored, edits ?? {}) });
+  editor.draft.voices.forEach(({ key }, voice) => key in editor.samples || chooseSample(state, voice));
+}
 
-  /**
-   * @param {Transcript} transcript
-   * @param {PassagePlayer} player
-   * @param {(correction: object) => Promise<void>} save
-   */
-  constructor({ segments, language = "" }, player, save) {
-    super({ ...draftOf(segments ?? []), samples: [] });
-    this.language = language;
-    this.player = player;
-    this.feedback = player.feedback;
-    this.#save = save;
-    this.state.voices.forEach((_, voice) => this.showNextSample(voice));
-  }
+/**
+ * @param {Recordings} state
+ * @param {number} voice
+ */
+export function showNextSample(state, voice) {
+  stopClip(state);
+  chooseSample(state, voice);
+}
 
-  get changed() { return Object.values(revisionOf(this.state)).some((list) => list.length > 0); }
+/**
+ * @param {Recordings} state
+ * @param {Tool} tool
+ */
+export function selectTool(state, tool) {
+  editorOf(state).tool = tool;
+}
 
-  /** @param {number} voice */
-  showNextSample(voice) {
-    this.player.stop();
-    this.update(nextSample, voice, (passage) => this.player.has(passage));
-  }
+/**
+ * @param {Recordings} state
+ * @param {string} id
+ */
+function moveTo(state, id) {
+  const editor = Object.assign(editorOf(state), { current: id, tool: undefined });
+  if (editor.playing?.control === PASSAGE_CONTROL) stopClip(state);
+}
 
-  /** @param {number} id of a passage */
-  select(id) {
-    if (id === this.state.current) return;
-    this.set({ current: id });
-    this.#leavePassage();
-  }
+/**
+ * @param {Recordings} state
+ * @param {string} id
+ */
+export function selectPassage(state, id) {
+  if (id !== editorOf(state).current) moveTo(state, id);
+}
 
-  #leavePassage() {
-    this.set({ tool: undefined });
-    if (this.player.state.playing === PASSAGE_CONTROL) this.player.stop();
-  }
+/**
+ * Applies one of the edits of passages.js.
+ * @param {Recordings} state
+ * @param {(draft: Draft) => Edit} edit
+ */
+export function correct(state, edit) {
+  const { draft, form } = editorOf(state), { fields, current } = edit(draft);
+  editFields(state, form, fields);
+  if (current) moveTo(state, current);
+}
 
-  /**
-   * @param {number} id
-   * @param {string} name
-   */
-  reassignByName(id, name) {
-    this.update(reassignByName, id, name);
-    const { voices, samples } = this.state;
-    if (voices.length > samples.length) this.showNextSample(samples.length);
-  }
+/**
+ * @param {Recordings} state
+ * @param {string} id
+ * @param {number} offset
+ */
+export function splitPassage(state, id, offset) {
+  const editor = editorOf(state), possible = halvesOf(find(editor.draft, id).passage, offset).every(Boolean);
+  editor.outcome = possible ? { confirmation: t("splitDone"), caret: 0 } : { refusal: t("splitNeedsCursor") };
+  correct(state, (draft) => split(draft, id, offset));
+}
 
-  // The following edits return the place for the caret in the current passage, or nothing if they changed nothing.
+/**
+ * @param {Recordings} state
+ * @param {string} id
+ */
+export function mergePassage(state, id) {
+  const editor = editorOf(state), refusal = mergeRefusal(editor.draft, id);
+  const caret = find(editor.draft, id).passage.text.trim().length;
+  editor.outcome = refusal ? { refusal: t(`cannotMerge_${refusal}`) } : { confirmation: t("mergeDone"), caret };
+  correct(state, (draft) => merge(draft, id));
+}
 
-  /**
-   * @param {number} id
-   * @param {number} offset
-   */
-  split(id, offset) {
-    const possible = halvesOf(find(this.state, id).passage, offset).every(Boolean);
-    if (!possible) return this.#refuse(t("splitNeedsCursor"));
-    this.update(split, id, offset);
-    return this.#done(t("splitDone"), 0);
-  }
+/**
+ * @param {Recordings} state
+ * @param {string} id
+ * @param {"before" | "after"} side
+ */
+export function insertPassage(state, id, side) {
+  const editor = editorOf(state), { position, passage } = find(editor.draft, id);
+  editor.outcome = { confirmation: t("insertDone"), caret: 0 };
+  correct(state, (draft) => insert(draft, side === "after" ? position + 1 : position, passage.voice));
+}
 
-  /** @param {number} id */
-  merge(id) {
-    const refusal = mergeRefusal(this.state, id), joint = find(this.state, id).passage.text.trim().length;
-    if (refusal) return this.#refuse(t(`cannotMerge_${refusal}`));
-    this.update(merge, id);
-    return this.#done(t("mergeDone"), joint);
-  }
+/**
+ * A passage is one line, so Enter starts another, like a paragraph in a word processor.
+ * @param {Recordings} state
+ * @param {string} id
+ * @param {number} offset
+ */
+export function breakLine(state, id, offset) {
+  const editor = editorOf(state), [head, tail] = halvesOf(find(editor.draft, id).passage, offset);
+  if (head && tail) splitPassage(state, id, offset);
+  else if (head || tail) insertPassage(state, id, head ? "after" : "before");
+  else editor.outcome = {};
+}
 
-  /**
-   * @param {number} id
-   * @param {"before" | "after"} side
-   */
-  insert(id, side) {
-    const { position, passage } = find(this.state, id);
-    this.update(insert, side === "after" ? position + 1 : position, passage.voice);
-    return this.#done(t("insertDone"), 0);
-  }
-
-  /**
-   * A passage is one line, so Enter starts another, like a paragraph in a word processor.
-   * @param {number} id
-   * @param {number} offset
-   */
-  breakLine(id, offset) {
-    const [head, tail] = halvesOf(find(this.state, id).passage, offset);
-    if (head && tail) return this.split(id, offset);
-    return head || tail ? this.insert(id, head ? "after" : "before") : undefined;
-  }
-
-  /** @param {string} reason */
-  #refuse(reason) {
-    this.feedback.error(reason);
-    return undefined;
-  }
-
-  /**
-   * @param {string} confirmation
-   * @param {number} caret
-   */
-  #done(confirmation, caret) {
-    this.#leavePassage();
-    this.feedback.error("");
-    this.feedback.confirm(confirmation);
-    return caret;
-  }
-
-  async save() {
-    const segments = revisionOf(this.state);
-    if (new Blob([JSON.stringify(segments)]).size > REVISION_SIZE_LIMIT) throw new ApiError("revision_too_large");
-    try {
-      await this.#save({ segments });
-    } catch (err) {
-      // A node that knows revisions has another code for an invalid one.
-      throw codeOf(err) === "invalid" ? new ApiError("revision_unsupported") : err;
-    }
-  }
+/**
+ * Says what another host has made of a field that this one has changed too.
+ * @param {string} field
+ * @param {any} stored
+ */
+export function describeConflict(field, stored) {
+  const [kind, subject] = partsOf(field);
+  if (kind === "name") return t(stored ? "conflictName" : "conflictNoVoice", { label: partsOf(subject)[1], name: stored });
+  const time = formatDuration(placeOf(subject).start);
+  if (!stored) return t("conflictRemoved", { time });
+  return kind === "words" ? t("sampleAt", { time, text: stored.text }) : t("conflictSpeaker", { time, name: partsOf(stored)[1] });
 }

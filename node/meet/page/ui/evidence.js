@@ -4,11 +4,14 @@ import { t } from "../../../web/page/i18n.js";
 import { h } from "../../../web/page/ui/elements.js";
 import { button, hint, icon } from "../../../web/page/ui/widgets.js";
 import { countDoubts } from "../state/evidence.js";
+import { excerptOf, toggleExcerpt } from "../state/excerpts.js";
 import { formatDuration } from "../state/format.js";
-import { segmentList } from "./segmentlist.js";
+import { segmentItem, segmentList } from "./segmentlist.js";
 
 /** @import { Entry, Minutes, Span } from "../state/evidence.js" */
-/** @import { Excerpt, Excerpts } from "../state/excerpts.js" */
+/** @import { Excerpt } from "../state/excerpts.js" */
+
+/** @typedef {{loop: import("./filecard.js").FilesLoop, minutes: import("../state/timeline.js").Item}} Excerpts */
 
 /** @param {Minutes} minutes */
 export function doubtNotice(minutes) {
@@ -35,20 +38,20 @@ export const doubtMark = (entry) =>
  * @param {string} key
  * @param {Span} span
  */
-export function excerptToggle(excerpts, key, span) {
+export function excerptToggle({ loop, minutes }, key, span) {
   const time = formatDuration(span.start), title = t("passageAt", { time });
   return button(time, {
     class: "show-passage tonal small", icon: "transcript", title,
-    "aria-label": title, "aria-expanded": excerpts.state.open.has(key),
-  }, () => excerpts.toggle(key, span));
+    "aria-label": title, "aria-expanded": key in loop.state.excerpts,
+  }, () => loop.update(toggleExcerpt, key, { minutes, span }));
 }
 
 /**
  * @param {Excerpts} excerpts
  * @param {string} key
  */
-export function excerptPanel(excerpts, key) {
-  const excerpt = excerpts.state.open.get(key);
+export function excerptPanel({ loop }, key) {
+  const excerpt = excerptOf(loop.state, key);
   return h("div", { class: "excerpt", "aria-live": "polite" }, excerpt && excerptText(excerpt));
 }
 
@@ -57,8 +60,10 @@ function excerptText(excerpt) {
   if (excerpt.status === "loading") return hint(t("passageLoading"));
   if (excerpt.status === "failed") return h("p", { key: "failed", connect: revealEntry }, excerpt.reason);
   const { before, cited, after, language } = excerpt;
+  const items = [...before, ...cited, ...after].map((segment) =>
+    segmentItem(segment, language, cited.includes(segment) ? h("mark", {}, segment.text) : segment.text));
   return h("div", { class: "stack tight", connect: revealEntry },
-    cited.length === 0 && hint(t("passageRemoved")), segmentList([...before, ...cited, ...after], language, cited));
+    cited.length === 0 && hint(t("passageRemoved")), segmentList(items));
 }
 
 /** @param {HTMLElement} text scrolls into view, unless the user has moved on while it was loading */

@@ -1,50 +1,85 @@
 // @ts-check
-// One recording, transcript or set of minutes, with its player or text, and a host's buttons.
+// One recording, transcript or set of minutes, with its player or text.
 import { fileSize, t } from "../../../web/page/i18n.js";
-import { confirmed } from "../../../web/page/ui/dialogs.js";
-import { saveFile } from "../../../web/page/ui/download.js";
+import { Feedback } from "../../../web/page/state/feedback.js";
 import { h, memo } from "../../../web/page/ui/elements.js";
 import { actionButton, box, feedbackArea, heading, hint, icon } from "../../../web/page/ui/widgets.js";
-import { nameOfFile } from "../state/filecard.js";
+import { download, nameOfFile } from "../state/files.js";
 import { formatDate, formatDuration } from "../state/format.js";
 import { gapText } from "../state/missingmedia.js";
-import { editMinutes } from "./minuteseditor.js";
 import { player } from "./player.js";
 import { readers } from "./readers.js";
-import { editTranscript } from "./transcripteditor.js";
 
+/** @import { Child } from "../../../web/page/ui/elements.js" */
 /** @import { Editions } from "../state/editions.js" */
-/** @import { FileCard } from "../state/filecard.js" */
+/** @import { Files } from "../state/files.js" */
+/** @import { ServiceLoop } from "../state/loop/loop.js" */
 /** @import { Item } from "../state/timeline.js" */
+
+/**
+ * @typedef {object} HostControls
+ * @property {unknown[]} inputs what they show besides the file, as for memo
+ * @property {() => Child} notice follows the title
+ * @property {() => Child} review follows the text
+ * @property {() => Child} removal follows the downloads
+ *
+ * @typedef {Pick<ServiceLoop<Files>, "state" | "update" | "perform">} FilesLoop
+ *
+ * @typedef {object} FilesView
+ * @property {FilesLoop} loop
+ * @property {(id: string) => Feedback} feedbackOf a file's card
+ * @property {(editions: Editions) => HostControls} [host] omitted for the reader of a link
+ */
 
 /** @type {Record<string, string>} */
 const FORMAT_NAMES = { md: "Markdown", vtt: "WebVTT", odt: "ODT (LibreOffice, Word)" };
 
+/** @returns {FilesView["feedbackOf"]} */
+export function cardFeedbacks() {
+  const feedbacks = new Map();
+  return (id) => feedbacks.get(id) ?? feedbacks.set(id, new Feedback()).get(id);
+}
+
+/**
+ * The recordings of a call, beside its texts. If it has none of one, the others take the whole width.
+ * @param {FilesView} view
+ * @param {import("../state/calls.js").Call} call
+ */
+export const callColumns = (view, { recordings, texts }) => h("div", { class: "columns call-files" },
+  [recordings, texts].map((files) => box("stack", files.map((editions) => fileCard(view, editions)))));
+
 /**
  * A meeting can have hundreds, which stay behind the editor while the host types.
- * @param {FileCard} card
+ * @param {FilesView} view
+ * @param {Editions} editions
  */
-export const fileCard = (card) =>
-  memo(card.state.editions.original.id, [card.state, card.feedback.state, card.excerpts?.state], () => draw(card));
+function fileCard(view, editions) {
+  const { id } = editions.original, { documents, opened, playback, excerpts, searches } = view.loop.state;
+  const host = view.host?.(editions);
+  const inputs = [editions, documents, opened, playback[id], excerpts, searches[id], view.feedbackOf(id).state];
+  return memo(id, [...inputs, ...host?.inputs ?? []], () => draw(view, editions, host));
+}
 
-/** @param {FileCard} card */
-function draw(card) {
-  const { editions } = card.state, { original: item, shown, status, rewrite } = editions, { kind, state } = item;
+/**
+ * @param {FilesView} view
+ * @param {Editions} editions
+ * @param {HostControls} [host]
+ */
+function draw(view, editions, host) {
+  const { original: item, shown, status } = editions, { id, kind, state } = item;
   const retryable = item.deletable && kind === "minutes" && state === "failed";
   return h("div", { class: "file card stack tight", "data-kind": kind, "data-state": state, "data-status": status },
     box("row", box("emblem", icon(kind === "recording" ? "cam" : "document")),
       box("lines", heading("h3", nameOfFile(item)), hint(factsOf(item)))),
-    state === "ready" && (kind === "recording" ? player(card) : text(card)),
+    host?.notice(),
+    state === "ready" && (kind === "recording" ? player(view, item) : text(view, editions)),
     state !== "ready" && h("p", { class: ["alert", state !== "failed" && state !== "missing" && "calm"] },
       t(retryable ? "minutesFailed" : `state_${state}`)),
     missingMedia(item),
     state !== "ready" && minutesProgress(editions),
-    feedbackArea(card.feedback),
-    item.deletable && item.version && rewrite !== "processing" && reviewButtons(card),
-    box("row",
-      formatsOf(shown).map((file) => downloadButton(card, file)),
-      retryable && actionButton(card.feedback, t("retry"), { class: "retry tonal small" }, () => card.retry()),
-      item.deletable && deleteButton(card)));
+    feedbackArea(view.feedbackOf(id)),
+    host?.review(),
+    box("row", formatsOf(shown).map((file) => downloadButton(view, editions, file)), host?.removal()));
 }
 
 /** @param {Item} item */
@@ -62,15 +97,18 @@ const missingMedia = ({ missing }) => missing && missing.length > 0 &&
   h("ul", { class: "missing alert", role: "list", "aria-label": t("missingMedia") },
     missing.map((gap) => h("li", {}, gapText(gap))));
 
-/** @param {FileCard} card */
-function text(card) {
-  const { editions } = card.state, { status, outdated, rewrite } = editions;
+/**
+ * @param {FilesView} view
+ * @param {Editions} editions
+ */
+function text(view, editions) {
+  const { status, outdated, rewrite } = editions;
   const note = rewrite === "processing" ? "rewriting" : outdated ? "approvalOutdated" : `status_${status}`;
   return box("stack tight",
     h("p", { class: "alert calm" }, t(note)),
     minutesProgress(editions),
     rewrite === "failed" && h("p", { class: "alert" }, t("rewriteFailed")),
-    readers(card));
+    readers(view, editions));
 }
 
 /** @param {Editions} editions */
@@ -86,27 +124,6 @@ function minutesProgress({ progress }) {
     hint(waiting ? t("minutesWaiting") : t("minutesWords", { n: words })));
 }
 
-/** @param {FileCard} card */
-function reviewButtons(card) {
-  const { feedback, context, state: { editions } } = card, { original: { kind }, status } = editions;
-  async function approve() {
-    const n = await card.countDoubts(editions);
-    const agreed = n === 0 || await confirmed(t("approveQuestion"), t("approveDoubts", { n }), t("approve_minutes"));
-    if (agreed) await card.review(editions, "approve");
-  }
-  async function rewrite() {
-    const agreed = await confirmed(t("rewriteQuestion"), t("rewriteConsequence"), t("rewrite"));
-    if (agreed) await card.review(editions, "rewrite");
-  }
-  return box("row",
-    actionButton(feedback, t(`edit_${kind}`), { class: "edit tonal small" },
-      () => (kind === "minutes" ? editMinutes(card) : editTranscript(card))),
-    status !== "approved" &&
-      actionButton(feedback, t(`approve_${kind}`), { class: "approve tonal small", icon: "done" }, approve),
-    kind === "minutes" && context.session.minutes &&
-      actionButton(feedback, t("rewrite"), { class: "rewrite small" }, rewrite));
-}
-
 /** @param {Item} item */
 function formatsOf({ export: exported, formats }) {
   const zone = new URLSearchParams({ zone: Intl.DateTimeFormat().resolvedOptions().timeZone });
@@ -114,21 +131,13 @@ function formatsOf({ export: exported, formats }) {
 }
 
 /**
- * @param {FileCard} card
+ * @param {FilesView} view
+ * @param {Editions} editions
  * @param {{format: string, url: string}} file
  */
-function downloadButton(card, file) {
+function downloadButton({ loop, feedbackOf }, editions, file) {
   const format = FORMAT_NAMES[file.format] ?? file.format.toUpperCase();
-  const title = t("downloadAs", { name: nameOfFile(card.state.editions.original), format });
+  const title = t("downloadAs", { name: nameOfFile(editions.original), format });
   const props = { key: file.format, class: "download small", icon: "download", "aria-label": title, title };
-  return actionButton(card.feedback, format, props, async () => saveFile(await card.download(file)));
-}
-
-/** @param {FileCard} card */
-function deleteButton(card) {
-  const { original } = card.state.editions, label = t("actionOn", { action: t("delete"), name: nameOfFile(original) });
-  const props = { class: "delete plain caution small", icon: "trash", "aria-label": label };
-  return actionButton(card.feedback, t("delete"), props, async () => {
-    if (await confirmed(t(`delete_${original.kind}`), t("deleteFileConsequence"), t("delete"))) await card.delete();
-  });
+  return actionButton(feedbackOf(editions.original.id), format, props, () => loop.perform(download, editions, file));
 }

@@ -1,30 +1,43 @@
 // @ts-check
 // The text of a transcript or of minutes, for reading on the page.
-import { t } from "../../../web/page/i18n.js";
-import { h, memo } from "../../../web/page/ui/elements.js";
-import { box, hint } from "../../../web/page/ui/widgets.js";
-import { resultLine } from "../state/polls/results.js";
-import { entriesOf, summaryOf } from "../state/evidence.js";
+import { failure, t } from "../../../web/page/i18n.js";
+import { h } from "../../../web/page/ui/elements.js";
+import { box, button, hint } from "../../../web/page/ui/widgets.js";
+import { documentOf, retryDocuments } from "../state/documents.js";
+import { entriesOf, summaryOf, transcriptOf } from "../state/evidence.js";
+import { readersOf, toggleReader } from "../state/files.js";
 import { formatDuration } from "../state/format.js";
+import { resultLine } from "../state/polls/results.js";
 import { doubtMark, doubtNotice, excerptPanel, excerptToggle } from "./evidence.js";
-import { segmentList } from "./segmentlist.js";
+import { searchBar, searchedSegments } from "./search.js";
 
 /** @import { Child } from "../../../web/page/ui/elements.js" */
 /** @import { Entry, Minutes } from "../state/evidence.js" */
-/** @import { Excerpts } from "../state/excerpts.js" */
-/** @import { Transcript } from "../state/timeline.js" */
+/** @import { Excerpts } from "./evidence.js" */
 
-/** @param {import("../state/filecard.js").FileCard} card */
-export const readers = (card) => card.state.readers.map(({ key, item: { kind }, open, content }, i) =>
-  h("details", { open, ontoggle: (event) => card.toggle(key, event.target.open) },
-    h("summary", {}, t(i > 0 ? "readOriginal" : kind === "minutes" ? "readMinutes" : "readTranscript")),
-    h("div", { class: "reader", tabindex: 0, role: "group", "aria-label": t(`kind_${kind}`) }, content && (
-      kind === "minutes" ? minutesText(/** @type {Minutes} */ (content), key, card.excerpts)
-        : transcriptText(/** @type {Transcript} */ (content))))));
-
-/** @param {Transcript} transcript */
-const transcriptText = ({ segments, language }) =>
-  (segments?.length ? memo("segments", [segments], () => segmentList(segments, language)) : hint(t("nothingSaid")));
+/**
+ * @param {import("./filecard.js").FilesView} view
+ * @param {import("../state/editions.js").Editions} editions
+ */
+export function readers(view, editions) {
+  const { loop, host } = view, { original } = editions, { id, kind } = original;
+  return readersOf(editions).map(({ key, item }, i) => {
+    const open = Boolean(loop.state.opened[key]), { content, error } = open ? documentOf(loop.state, item) : {};
+    function text() {
+      if (kind === "transcript" && !content.segments?.length) return hint(t("nothingSaid"));
+      if (kind === "transcript") return searchedSegments(content, i === 0 ? loop.state.searches[id] : undefined);
+      const excerpts = host || transcriptOf(original, loop.state.items) ? { loop, minutes: original } : undefined;
+      return minutesText(content, `${item.id} ${item.version}`, excerpts);
+    }
+    return h("details", { open, ontoggle: (event) => loop.update(toggleReader, key, event.target.open) },
+      h("summary", {}, t(i > 0 ? "readOriginal" : kind === "minutes" ? "readMinutes" : "readTranscript")),
+      kind === "transcript" && i === 0 && searchBar(view, id),
+      h("div", { class: "reader", tabindex: 0, role: "group", "aria-label": t(`kind_${kind}`) },
+        content && text(),
+        Boolean(error) && box("row spread", h("p", { role: "alert" }, failure(error)),
+          button(t("retry"), { class: "small" }, () => loop.update(retryDocuments)))));
+  });
+}
 
 /**
  * @param {Minutes} minutes

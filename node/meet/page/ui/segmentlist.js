@@ -5,17 +5,16 @@ import { h } from "../../../web/page/ui/elements.js";
 import { formatDuration } from "../state/format.js";
 import { speakerOf } from "../state/timeline.js";
 
-/** @import { Segment } from "../state/timeline.js" */
+/** @import { Child } from "../../../web/page/ui/elements.js" */
 
 /**
- * @param {Segment[]} segments
- * @param {string} [lang]
- * @param {Segment[]} [highlighted]
+ * @param {import("../state/timeline.js").Segment} segment
+ * @param {string | undefined} lang
+ * @param {Child} words its text, with any marks
  */
-export const segmentList = (segments, lang = "", highlighted = []) =>
-  h("ol", { class: "stack tight", role: "list" }, segments.map((segment) => {
-    const words = highlighted.includes(segment) ? h("mark", {}, segment.text) : segment.text;
-    return h("li", {},
-      h("p", { class: "hint" }, h("bdi", {}, speakerOf(segment)), ` ${formatDuration(segment.start)}`),
-      segment.missing ? h("em", {}, t("notTranscribed")) : h("p", { lang, dir: "auto" }, words));
-  }));
+export const segmentItem = (segment, lang, words) => h("li", {},
+  h("p", { class: "hint" }, h("bdi", {}, speakerOf(segment)), ` ${formatDuration(segment.start)}`),
+  segment.missing ? h("em", {}, t("notTranscribed")) : h("p", { lang: lang ?? "", dir: "auto" }, words));
+
+/** @param {Child[]} items from segmentItem */
+export const segmentList = (items) => h("ol", { class: "stack tight", role: "list" }, items);

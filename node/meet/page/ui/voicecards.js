@@ -4,9 +4,12 @@ import { t } from "../../../web/page/i18n.js";
 import { h } from "../../../web/page/ui/elements.js";
 import { box, button, field, hint } from "../../../web/page/ui/widgets.js";
 import { formatDuration } from "../state/format.js";
+import { clipOf } from "../state/passageplayer.js";
 import { NAME_LENGTH, rename, twinOf } from "../state/passages.js";
+import { correct, editorOf, showNextSample } from "../state/transcripteditor.js";
+import { listen } from "./passagetools.js";
 
-/** @import { TranscriptEditor } from "../state/transcripteditor.js" */
+/** @import { EditorView } from "./editordialog.js" */
 
 /** In characters: about three lines. */
 const SAMPLE_LENGTH = 140;
@@ -16,34 +19,36 @@ export const nameInput = (props) => h("input", {
   required: true, pattern: ".*\\S.*", maxlength: NAME_LENGTH, dir: "auto", autocomplete: "off", ...props,
 });
 
-/** @param {TranscriptEditor} editor */
-export const voiceCards = (editor) => box("voices", editor.state.voices.map((_, index) => voiceCard(editor, index)));
+/** @param {EditorView} view */
+export const voiceCards = (view) =>
+  box("voices", editorOf(view.loop.state).draft.voices.map((_, index) => voiceCard(view, index)));
 
 /**
- * @param {TranscriptEditor} editor
+ * @param {EditorView} view
  * @param {number} index
  */
-function voiceCard(editor, index) {
-  const { player, state: { voices, samples } } = editor, voice = voices[index], { passage, more } = samples[index];
+function voiceCard(view, index) {
+  const { loop } = view, { draft: { voices }, samples, playing } = editorOf(loop.state);
+  const voice = voices[index], { passage, more } = samples[voice.key];
   const id = `speaker-${index}`, twin = twinOf(voices, voice);
   /** @param {string} action */
   const about = (action) => t("actionOn", { action, name: voice.label });
   return box("voice",
     field(t("renameSpeaker", { name: voice.label }), nameInput({
       id, value: voice.name, "aria-describedby": `${id}-sample`,
-      oninput: (event) => editor.update(rename, index, event.target.value),
+      oninput: ({ target: { value } }) => loop.update(correct, (draft) => rename(draft, index, value)),
     })),
     hint(twin ? t("mergedWith", { name: twin.label }) : "", { class: "hint same-name", role: "status" }),
     h("p", { id: `${id}-sample`, class: "sample", dir: "auto", "aria-live": "polite" },
       passage && t("sampleAt", { time: formatDuration(passage.start), text: shorten(passage.text) })),
     box("row",
-      passage && player.has(passage) && button(t("listen"), {
+      passage && clipOf(loop.state, passage) && button(t("listen"), {
         class: "listen tonal small", icon: "play",
-        "aria-label": about(t("listen")), "aria-pressed": player.state.playing === id,
-      }, () => player.toggle(id, passage)),
+        "aria-label": about(t("listen")), "aria-pressed": playing?.control === id,
+      }, () => listen(view, id, passage)),
       more && button(t("anotherSample"), {
         class: "another small", "aria-label": about(t("anotherSample")), "data-focus-fallback": id,
-      }, () => editor.showNextSample(index))));
+      }, () => loop.update(showNextSample, index))));
 }
 
 /** @param {string} text */
