@@ -3,14 +3,19 @@ package meet
 import (
 	"fmt"
 	"path"
+	"strings"
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"maille/node/files"
 	"maille/node/meet/directory"
+	"maille/node/meet/recordings"
 	"maille/node/room/events"
 	filespb "maille/proto/files"
 	"maille/proto/livekit"
+	meetpb "maille/proto/meet"
 )
 
 func TestSharedLinksOutlastTheInvitation(t *testing.T) {
@@ -24,9 +29,23 @@ func TestSharedLinksOutlastTheInvitation(t *testing.T) {
 		f.expect("", "user=host", "POST /shares", `{"items":["a-minutes"]}`)
 		listed := func() string { return path.Base(f.expect("", "user=host", "GET /files", "").Shares[0].Path) }
 		key, pass := listed(), f.expect("", "", "POST /join", joinBody(m)).Pass
+		// That is how v1.4.0 derives a link, also after a revocation.
+		released := func() string {
+			for e := range f.deps.Store.Snapshot().Entries() {
+				share := new(meetpb.Share)
+				if strings.HasPrefix(e.Key, recordings.SharePrefix) && proto.Unmarshal(e.Value, share) == nil {
+					return directory.Derive(f.api.Directory.Get(m.ID), "share", share.Nonce)
+				}
+			}
+			return ""
+		}
+		if key != released() {
+			t.Error("a link that v1.4.0 has shared has another key")
+		}
 		for range 2 {
 			f.expect("", "user=host", "POST /revoke", "")
 			f.expect("", "", "GET /shared/"+key+"/a-minutes.json", "")
+			f.expect("", "", "GET /shared/"+released(), "")
 			if listed() != key {
 				t.Error("the hosts see another link")
 			}

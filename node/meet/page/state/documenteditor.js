@@ -37,7 +37,8 @@ const REQUEST_SIZE_LIMIT = 512 * 1024;
 function load(state, { original, version }, content) {
   const key = correctionsKey(original.id);
   if (original.kind === "minutes") {
-    state.editor = { kind: "minutes", original, version, minutes: content, form: { key, stored: fieldsOfMinutes(content) } };
+    const stored = fieldsOfMinutes(content);
+    state.editor = { kind: "minutes", original, version, form: { key, stored }, minutes: content };
   } else {
     const { stored, ...passages } = loadTranscript(state, content, state.drafts[key]?.edits ?? {});
     state.editor = { kind: "transcript", original, version, form: { key, stored }, ...passages };
@@ -101,7 +102,8 @@ export function saveCorrections(state) {
   }
   // A node that knows revisions has another code for an invalid one.
   const isOldNode = (/** @type {unknown} */ err) => editor.kind === "transcript" && codeOf(err) === "invalid";
-  saveDraft(state, (now) => (now === state ? form : { ...form, stored: sent }),
-    ({ client }) => client.post(`${routeOf(id)}/edit`, body), saved,
+  // Once they have arrived, the editor is gone, and what the host has typed since is a change to what was sent.
+  const formOf = (/** @type {Readonly<Recordings>} */ now) => (now === state ? form : { ...form, stored: sent });
+  saveDraft(state, formOf, ({ client }) => client.post(`${routeOf(id)}/edit`, body), saved,
     (later, err) => changeRefused(later, isOldNode(err) ? new ApiError("revision_unsupported") : err));
 }

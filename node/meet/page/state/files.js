@@ -79,7 +79,8 @@ export function toggleReader(state, key, open) {
 /** @param {Files} state */
 function readShownDocuments(state) {
   const readers = state.calls.flatMap(({ texts }) => texts.flatMap(readersOf)).filter(({ key }) => state.opened[key]);
-  loadDocuments(state, [...readers.map(({ item }) => item), ...subtitlingTranscripts(state), ...citedTranscripts(state)]);
+  const read = readers.map(({ item }) => item);
+  loadDocuments(state, [...read, ...subtitlingTranscripts(state), ...citedTranscripts(state)]);
 }
 
 export const FILE_RECONCILERS = [stopUnavailable, readShownDocuments, findHits];

@@ -145,7 +145,8 @@ export function draftOf(stored, edits) {
   }
   const passages = [...stored.passages.values()].filter(({ id }) => !edited.has(id));
   for (const id of edited) {
-    const old = stored.passages.get(id), speaker = edits[`speaker ${id}`], { into, ...words } = edits[`words ${id}`] ?? {};
+    const old = stored.passages.get(id), speaker = edits[`speaker ${id}`];
+    const { into, ...words } = edits[`words ${id}`] ?? {};
     if (into && edits[`words ${into}`]) {
       if (old) merged.set(id, into);
     } else if (old || "text" in words) {

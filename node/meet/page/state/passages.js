@@ -194,13 +194,15 @@ export function revisionOf({ voices, passages, stored, merged }) {
   const renames = voices.filter(({ name, label, added }) => !added && name !== label)
     .map(({ label, name }) => ({ from: label, to: name }));
   /** @type {object[]} */
-  const changes = [...stored.passages.values()].filter(({ id }) => merged.has(id)).map(({ index }) => ({ index, merged: true }));
+  const changes = [...stored.passages.values()].filter(({ id }) => merged.has(id))
+    .map(({ index }) => ({ index, merged: true }));
   const insertions = [];
   let before = 0;
   for (const { id, source, start, end, voice, text } of passages) {
     const { name } = voices[voice], old = stored.passages.get(id);
     if (old?.index === undefined) {
-      if (text.trim()) insertions.push({ before, source: stored.passages.get(source ?? "")?.index, start, end, name, text });
+      const origin = stored.passages.get(source ?? "");
+      if (text.trim()) insertions.push({ before, source: origin?.index, start, end, name, text });
       continue;
     }
     const differs = name !== voices[old.voice].name || text !== old.text || end !== old.end;

@@ -57,7 +57,8 @@ export const editorOf = ({ editor }) => /** @type {TranscriptEditor} */ (editor)
 export function loadTranscript({ editor }, transcript, edits) {
   const stored = storedOf(transcript.segments ?? []), draft = draftOf(stored, edits);
   const { current = draft.passages[0]?.id, tool, playing, sources = {} } = editor?.kind === "transcript" ? editor : {};
-  return { transcript, draft, current, tool, playing, sources, samples: {}, outcome: {}, stored: fieldsOf(stored, edits) };
+  const kept = { current, tool, playing, sources };
+  return { ...kept, transcript, draft, samples: {}, outcome: {}, stored: fieldsOf(stored, edits) };
 }
 
 /**
@@ -81,7 +82,8 @@ export function applyCorrections(state) {
   const { editor } = state;
   if (editor?.kind !== "transcript") return;
   const edits = state.drafts[editor.form.key]?.edits;
-  if (edits !== editor.applied) Object.assign(editor, { applied: edits, draft: draftOf(editor.draft.stored, edits ?? {}) });
+  if (edits !== editor.applied) editor.draft = draftOf(editor.draft.stored, edits ?? {});
+  editor.applied = edits;
   editor.draft.voices.forEach(({ key }, voice) => key in editor.samples || chooseSample(state, voice));
 }
 
@@ -183,8 +185,12 @@ export function breakLine(state, id, offset) {
  */
 export function describeConflict(field, stored) {
   const [kind, subject] = partsOf(field);
-  if (kind === "name") return t(stored ? "conflictName" : "conflictNoVoice", { label: partsOf(subject)[1], name: stored });
+  if (kind === "name") {
+    const [, label] = partsOf(subject);
+    return stored ? t("conflictName", { label, name: stored }) : t("conflictNoVoice", { label });
+  }
   const time = formatDuration(placeOf(subject).start);
   if (!stored) return t("conflictRemoved", { time });
-  return kind === "words" ? t("sampleAt", { time, text: stored.text }) : t("conflictSpeaker", { time, name: partsOf(stored)[1] });
+  if (kind === "words") return t("sampleAt", { time, text: stored.text });
+  return t("conflictSpeaker", { time, name: partsOf(stored)[1] });
 }

@@ -77,8 +77,8 @@ export function passageTools(view, passage) {
    * @param {number} from
    */
   function move(event, from) {
-    const count = tools.length;
-    const to = { ArrowLeft: (from + count - 1) % count, ArrowRight: (from + 1) % count, Home: 0, End: count - 1 }[event.key];
+    const n = tools.length;
+    const to = { ArrowLeft: (from + n - 1) % n, ArrowRight: (from + 1) % n, Home: 0, End: n - 1 }[event.key];
     if (to === undefined) return;
     event.preventDefault();
     loop.update(selectTool, tools[to]);

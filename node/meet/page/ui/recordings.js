@@ -27,7 +27,8 @@ import { showScreen } from "./shell.js";
  * @returns {Promise<void>}
  */
 export function showRecordings(context) {
-  const clips = new ClipPlayer(), loop = startRecordings(context, { clips, saveFile, isVisible: () => !document.hidden });
+  const clips = new ClipPlayer();
+  const loop = startRecordings(context, { clips, saveFile, isVisible: () => !document.hidden });
   const view = { loop, context, feedbackOf: cardFeedbacks() };
   return new Promise((resolve, reject) => {
     context.signal.addEventListener("abort", () => {

@@ -60,7 +60,8 @@ function reviewButtons(view, editions, unsaved) {
     await loop.perform(prepareApproval, editions);
     const pending = () => pendingOf(loop.state, editions, "approve");
     const question = t(kind === "minutes" ? "approveQuestion" : "approveTranscriptQuestion");
-    if (pending().length > 0 && !await confirmed(question, t("approveConsequence"), t(`approve_${kind}`), pending)) return;
+    const verb = t(`approve_${kind}`);
+    if (pending().length > 0 && !await confirmed(question, t("approveConsequence"), verb, pending)) return;
     await loop.perform(review, editions, "approve");
     context.feedback.confirm(t("approvedNow"));
   }

@@ -20,11 +20,12 @@ import { segmentItem, segmentList } from "./segmentlist.js";
 export function searchBar({ loop, feedbackOf }, id) {
   const { query = "", hits = [], current = 0, transcript } = loop.state.searches[id] ?? {};
   const { segment, place } = currentHit(loop.state, id) ?? {}, time = formatDuration(segment?.start ?? 0);
-  const status = segment ? t("searchPosition", { position: current + 1, count: hits.length, name: speakerOf(segment), time })
-    : transcript && query.trim() ? t("searchNothing") : "";
+  const position = { position: current + 1, count: hits.length, name: segment && speakerOf(segment), time };
+  const status = segment ? t("searchPosition", position) : transcript && query.trim() ? t("searchNothing") : "";
   /** @type {(name: string, label: string, step: 1 | -1) => import("../../../web/page/ui/elements.js").View} */
-  const move = (name, label, step) => iconButton(name, label,
-    { class: `icon ${name}`, title: label, "aria-disabled": !segment || null, onclick: () => loop.update(moveHit, id, step) });
+  const move = (name, label, step) => iconButton(name, label, {
+    title: label, "aria-disabled": !segment || null, onclick: () => loop.update(moveHit, id, step),
+  });
   /** @param {NonNullable<typeof place>} found */
   async function playHit({ recording, start }) {
     await loop.perform(play, recording, start);
@@ -36,7 +37,9 @@ export function searchBar({ loop, feedbackOf }, id) {
         id: `search-${id}`, role: "searchbox", value: query, autocomplete: "off", spellcheck: "false", dir: "auto",
         placeholder: t("searchTranscript"), "aria-label": t("searchTranscript"),
         oninput: (event) => loop.update(setQuery, id, event.target.value),
-        onkeydown: (event) => event.key === "Enter" && !event.isComposing && loop.update(moveHit, id, event.shiftKey ? -1 : 1),
+        onkeydown({ key, isComposing, shiftKey }) {
+          if (key === "Enter" && !isComposing) loop.update(moveHit, id, shiftKey ? -1 : 1);
+        },
       }),
       move("previous", t("searchPrevious"), -1), move("next", t("searchNext"), 1)),
     box("row spread",

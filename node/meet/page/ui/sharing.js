@@ -39,8 +39,10 @@ function fileChoices({ loop }, { choices, unapproved, form }) {
   return h("fieldset", { class: "stack tight" },
     h("legend", {}, t("shareFiles")),
     box("row",
-      choices.map((item) => checkbox(nameOfFile(item), controls.checkbox(item.id), { key: item.id, "data-file": item.kind })),
-      unapproved.map((item) => checkbox(t("shareUnapproved", { name: nameOfFile(item) }), { disabled: true }, { key: item.id }))),
+      choices.map((item) =>
+        checkbox(nameOfFile(item), controls.checkbox(item.id), { key: item.id, "data-file": item.kind })),
+      unapproved.map((item) =>
+        checkbox(t("shareUnapproved", { name: nameOfFile(item) }), { disabled: true }, { key: item.id }))),
     has("recording") && hasTranscript && !has("transcript") && hint(t("shareSubtitles")));
 }
 
