@@ -3,8 +3,7 @@
 import { addAnnouncement } from "./chat.js";
 import { isCompanion } from "./silence.js";
 
-export { isUnsent } from "./chat.js";
-export { markSplit } from "./chat.js";
+export { isUnsent, markSplit } from "./chat.js";
 export { UNNAMED, limitCompanion } from "./companion.js";
 export { confirmDecision, decideOnKeys } from "./keydecisions.js";
 export { capital } from "./names.js";
