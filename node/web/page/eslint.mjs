@@ -68,4 +68,17 @@ export const pageRules = [
     files: ["node/*/page/{client,state}/**/*.js"],
     rules: { "no-restricted-globals": ["error", { name: "document", message: "Only ui and media use the DOM." }] },
   },
+  {
+    files: ["node/meet/page/state/**/*.js"],
+    ignores: ["node/meet/page/state/loop/loop.js"],
+    rules: {
+      "no-restricted-syntax": ["error", ...Object.entries({
+        "ClassDeclaration:not([superClass.name=/Error$/])": "State is typed data with pure transitions.",
+        ":function[async=true] Identifier[name=/^(state|later)$/]:not(MemberExpression > .property)": "A task gives its result to a transition.",
+        "CallExpression[callee.name=/^(setTimeout|setInterval|sleep)$/]": "Wait with isDue, or use poll.",
+        "CallExpression[callee.object.name='Math'][callee.property.name='random']": "Read state.random.",
+        "CallExpression[callee.object.name=/^(Date|performance)$/][callee.property.name='now']": "Read the state's time.",
+      }).map(([selector, message]) => ({ selector, message }))],
+    },
+  },
 ];
