@@ -2,7 +2,7 @@
 // The chair's board while a vote is open: who has yet to vote, and the votes of those in the room.
 import { t } from "../../../../web/page/i18n.js";
 import { Feedback } from "../../../../web/page/state/feedback.js";
-import { unsavedChanges } from "../../../../web/page/ui/drafts.js";
+import { offerDiscard } from "../../../../web/page/ui/drafts.js";
 import { h } from "../../../../web/page/ui/elements.js";
 import { focus } from "../../../../web/page/ui/render.js";
 import { actionButton, box, button, feedbackArea, icon } from "../../../../web/page/ui/widgets.js";
@@ -70,12 +70,16 @@ function board(loop, vote) {
 }
 
 /** @param {Voter} voter */
+function nameOf(voter) {
+  const { name, holder } = partiesOf(voter);
+  return [h("bdi", {}, name), " ", holder && [h("small", {}, t("memberProxyTo", { name: holder })), " "]];
+}
+
+/** @param {Voter} voter */
 function tile(voter) {
-  const { name, holder } = partiesOf(voter), { voted, recorded } = voter;
-  const status = t(!voted ? "voteNotYet" : recorded ? "voteRecorded" : "voteDidVote");
-  const text = holder ? `${status} · ${t("memberProxyTo", { name: holder })}` : status;
-  return h("li", { key: voter.number, class: ["seat", voted ? "voted" : "doubtful"], title: `${name} – ${text}` },
-    icon(voted ? "done" : "clock"), h("bdi", {}, name), " ", h("small", {}, text));
+  const { voted, recorded } = voter, status = t(!voted ? "voteNotYet" : recorded ? "voteRecorded" : "voteDidVote");
+  return h("li", { key: voter.number, class: ["seat", voted ? "voted" : "doubtful"] },
+    nameOf(voter), h("small", { class: "status" }, icon(voted ? "done" : "clock"), status));
 }
 
 /**
@@ -86,7 +90,7 @@ function tile(voter) {
 function tickTile(loop, vote, voter) {
   const label = labelOf(voter), tick = tickOf(loop.state, vote, voter);
   return h("li", { id: `record-${voter.number}`, class: "seat recordable" },
-    h("bdi", { title: label }, label),
+    nameOf(voter),
     h("div", { role: "group", "aria-label": label }, choicesOf(vote).map((choice, i) => h("button", {
       type: "button", class: CHOICE_LOOKS[i], "aria-pressed": tick === i,
       onclick: () => loop.update(toggleTick, vote, voter, i),
@@ -102,8 +106,10 @@ function tickTile(loop, vote, voter) {
 function recorderButtons(loop, vote, feedback, nonce) {
   const n = ticked(loop.state, vote).length;
   const record = () => (n > 0 ? loop.perform(recordTicks, vote, nonce) : feedback.error(t("voteRecordNone")));
-  return h("div", { key: "recorder", class: "row", "data-focus-fallback": "record-votes progress-vote-close" },
+  return h("div", { key: "recorder", class: "row recorder", "data-focus-fallback": "progress-vote-close" },
     button(t("voteRestFor"), { id: "record-rest" }, () => loop.update(tickRest, vote, 0)),
     actionButton(feedback, t("voteRecord", { n }), { id: "record-votes", class: n ? "primary" : "" }, record),
-    n > 0 && unsavedChanges(loop, ticksForm(vote)));
+    // It keeps its place, because a footer that grew would resize the board.
+    button(t("discard"), { id: "record-discard", class: n ? "" : "unused", "data-draft": "discard" },
+      () => offerDiscard(loop, ticksForm(vote)).then(() => focus("record-rest"))));
 }
