@@ -129,6 +129,7 @@ async function admit({ host, guest }) {
   await host.check("knock", "#cards:has(#waiting-admit:not([hidden]))");
   await host.press("#waiting-open");
   await host.check("waiting-room", "#admit-all");
+  await guest.page.keyboard.press("Shift"); // a guest who seems to have left would enter muted
   await host.press(`#waiting-list li:has-text("${NAME}") .admit`);
   await host.sees(".waiting-room h3:focus");
   await host.press("#host-toggle");

@@ -28,6 +28,14 @@ export const NEXT_STEPS = {
 };
 
 /**
+ * @param {string} reason
+ * @param {boolean} signedIn the user can have signed in again in another tab
+ * @returns {{again?: string, signIn?: boolean}}
+ */
+export const nextStepOf = (reason, signedIn) =>
+  (reason === "signed_out" && signedIn ? { again: "rejoin" } : NEXT_STEPS[reason]);
+
+/**
  * Reports whether an error has a screen of its own.
  * @param {unknown} err
  */

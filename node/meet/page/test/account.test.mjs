@@ -6,6 +6,7 @@ import { screenPath } from "../client/links.js";
 import {
   checkSession, loadSession, mustReopen, signOut, startAccount, userOf, watchAccount,
 } from "../state/account.js";
+import { nextStepOf } from "../state/outcome.js";
 import { TestClient, startTab } from "./meetcall.mjs";
 
 const SESSION = "/m/api/session", provider = { name: "" }, ADA = { name: "Ada", email: "ada@example.org" };
@@ -69,6 +70,11 @@ test("an expired sign-in leaves drafts on screen, and another user never gets th
   assert.equal(mustReopen({ lapsed: false }, "", true), true);
   const phases = ["lobby", "joining", "call", "out"];
   assert.deepEqual(phases.filter((phase) => mustReopen({ lapsed: true }, phase, true)), ["lobby"]);
+});
+
+test("a user whose call a sign-out has ended can rejoin once they have signed in elsewhere", () => {
+  assert.deepEqual([nextStepOf("signed_out", false).signIn, nextStepOf("signed_out", true).again], [true, "rejoin"]);
+  assert.equal(nextStepOf("host_only", true).signIn, true);
 });
 
 test("a sign-out that fails keeps the drafts", async (t) => {
