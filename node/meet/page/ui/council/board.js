@@ -19,8 +19,7 @@ import { councilNotices, setupButtons } from "./setup.js";
 /**
  * @typedef {object} Vote one that is about to open
  * @property {string} title
- * @property {(board: {council: Council, feedback: Feedback, close: () => void}) => Child} footer is drawn once the
- *   members are known
+ * @property {(board: {feedback: Feedback, close: () => void}) => Child} footer is drawn once the members are known
  *
  * @typedef {object} Board
  * @property {Council} council
@@ -36,13 +35,11 @@ const SYMBOLS = { present: "done", represented: "proxy", absent: "close", not_ta
  * Opens the board in a call, with a council that lasts until it closes.
  * @param {Pick<import("../../state/context.js").MeetingContext, "client" | "session">} context
  * @param {boolean} isHost
- * @param {Vote} [vote]
  */
-export function openBoard({ client, session }, isHost, vote) {
+export function openBoard({ client, session }, isHost) {
   const closed = new AbortController();
-  const dialog = showBoard(startCouncil({ client, session, signal: closed.signal }, true), isHost, vote);
+  const dialog = showBoard(startCouncil({ client, session, signal: closed.signal }, true), isHost);
   dialog.signal.addEventListener("abort", () => closed.abort());
-  return dialog;
 }
 
 /**
@@ -64,7 +61,7 @@ export function showBoard(council, isHost, vote) {
           h("div", { key: "board", class: "board attendance", connect: fitText }, summary(council), tiles(board)),
         ]),
       ],
-      footer: loaded && vote?.footer({ council, feedback, close }),
+      footer: loaded && vote?.footer({ feedback, close }),
     };
   }, "hall");
   dialog.signal.addEventListener("abort", () => council.update(setWatching, false));
