@@ -124,6 +124,7 @@ async function confirmInClosedChat({ rig, host: { view: { page: host } }, user }
   await address(host, "<u>Ada");
   await say(host, "À vous ensuite");
   await host.waitForSelector("#messages [data-delivery=sent]:has-text('À vous ensuite')");
+  await address(host, "Tout le monde");
   await rig.post("chat/mode", { mode: "everyone" });
   await user.page.waitForSelector("#chat-closed", { state: "hidden" });
 }
