@@ -246,7 +246,9 @@ async function readDoubts(host) {
   await host.sees(`${MINUTES_CARD} .doubts`, "2");
   await host.sees(".doubt", `000, ${NAME}`);
   await host.sees(".doubt", host.texts.doubtOther);
-  await host.press("[data-kind=transcript] summary >> nth=0"); // the page forgets a transcript that it does not show
+  // The page only reads the transcript again if neither the player nor its own card shows it.
+  await host.page.reload();
+  await host.press("[data-kind=transcript] details[open] > summary");
   await host.sees("[data-kind=transcript]:not(:has(.reader > *))");
   await host.page.route("**/*-transcript.json", (route) => route.fulfill({ body: "cut off" }), { times: 1 });
   await host.press(PASSAGE);

@@ -115,7 +115,7 @@ async function afterwards(ctx) {
   await until("the shared recording plays", 5, () => reader.$eval(".player video", (video) => video.currentTime > 0));
   await host.bringToFront();
   await press(host, ".unshare", "#confirm-yes");
-  await shows(host, ".share-link", 0);
+  await shows(host, "#recordings:not(:has(.share-link))");
   await reader.reload();
   await shows(reader, "#outcome[data-reason=not_found]");
 }
