@@ -129,7 +129,7 @@ async function cancelJoin(ctx) {
 
 async function cancelSocket(ctx) {
   const { guest, node } = ctx, { page } = guest;
-  await page.exposeFunction("stopNode", () => node.kill("SIGSTOP"));
+  await page.exposeFunction("stopNode", () => void node.kill("SIGSTOP"));
   await page.evaluate(() => {
     const { fetch } = globalThis;
     globalThis.fetch = async (url, options) => {
@@ -166,7 +166,7 @@ async function answerLate(ctx) {
 }
 
 async function lapse({ host, link }) {
-  const { page } = host, title = "#settings [name=title]";
+  const { page } = host, title = "#meeting-title";
   await page.goto(`${link}#settings`);
   await page.fill(title, "Budget");
   await post(page, "/auth/signout"); // as another tab would
