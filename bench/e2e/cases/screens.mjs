@@ -105,7 +105,7 @@ async function browse({ host }) {
 async function knock({ guest, latecomer }) {
   await Promise.all([guest.page.reload(), latecomer.page.goto(guest.page.url())]);
   await guest.type("#name", NAME);
-  await guest.sees("#join-extra strong", /\b0?5:00/);
+  await guest.sees("#join-extra strong", /\b0?4:00/); // March is cancelled, and Paris has summer time in April
   await guest.check("prejoin-camera-refused", "#preview-problem", guest.texts.cameraDenied);
   await guest.press("#go");
   await guest.press("#stop-waiting");
