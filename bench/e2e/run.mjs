@@ -82,6 +82,7 @@ import whip from "./cases/whip.mjs";
 import words from "./cases/words.mjs";
 import council from "./council/act.mjs";
 import groupMove from "./council/gaps.mjs";
+import drafts from "./drafts/act.mjs";
 import encryption from "./encryption/acts.mjs";
 import hybrid from "./hybrid/acts.mjs";
 import effects from "./firstweek/effects.mjs";
@@ -155,6 +156,7 @@ const after = [
   ...soak,
   consent,
   ...workday,
+  drafts,
   ...organisation,
   ...council,
   groupMove,
