@@ -16,7 +16,7 @@ import { promisify } from "node:util";
 export async function startModels(sentence, minutes) {
   const cite = (text) => ({ text, quote: sentence });
   const aboutOneDecision = { text: minutes.decisions[0], answer: "win" };
-  minutes = { ...minutes, decisions: minutes.decisions.map(cite), actions: minutes.actions.map(cite) };
+  minutes = { ...minutes, decisions: minutes.decisions.map(cite), actions: minutes.actions.map(cite), replaced: [] };
   const server = createServer(async (request, response) => {
     await buffer(request);
     const speech = request.url.endsWith("/transcriptions");
