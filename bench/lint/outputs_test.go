@@ -28,7 +28,7 @@ var askedElsewhere = map[string]string{
 	"data.push":       "data.wants",
 	"data.BlobAnswer": "data.GetBlob", "data.expireRequests": "data.GetBlob",
 	"clientview.Everything": "clientview.onStage", // through Lists
-	"chat.Record":           "", "chat.remove": "",
+	"chat.Record":           "", "chat.delete": "", "chat.deleteOwn": "",
 }
 
 // A function with an output must ask package disclosure, or be listed above with the function that does.

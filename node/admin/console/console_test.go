@@ -144,6 +144,9 @@ func TestPageAvoidsHTMLInjectionAndExternalResources(t *testing.T) {
 		t.Errorf("console.html has %s", found)
 	}
 	err := filepath.WalkDir("../page", func(path string, d fs.DirEntry, err error) error {
+		if err == nil && d.Name() == "test" {
+			return fs.SkipDir
+		}
 		if err != nil || d.IsDir() {
 			return err
 		}

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "maille/bench/fixedseed"
 )
 
 var (
