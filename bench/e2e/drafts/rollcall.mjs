@@ -36,7 +36,6 @@ class RollCall {
     const { chair, id, question } = this;
     await this.stage.server.post("polls", { id, kind: "roll_call", question });
     chair.note(`opens the roll call "${question}"`);
-    await chair.openPanel("chat"); // the polls' panel reads the agenda when it opens, and then only every 30 s
     await chair.openPanel("polls");
     for (const control of [`#polls .part:has-text("${question}") .open`, "#vote-open"]) await chair.press(control);
     await chair.waitForNo("#vote-open");

@@ -1,6 +1,6 @@
 // @ts-check
 // Opens, follows and saves the document that a host corrects. The corrections are a draft, which outlasts the editor.
-import { changesOf, editFields } from "../../../web/page/state/drafts.js";
+import { changesOf, dropStoredEdits } from "../../../web/page/state/drafts.js";
 import { ApiError, codeOf } from "../client/api.js";
 import { readDocument } from "../client/files.js";
 import { findText } from "./calls.js";
@@ -61,7 +61,7 @@ export function openEditor(state, editions) {
  */
 export function closeEditor(state) {
   if (!state.editor) return;
-  editFields(state, state.editor.form, {});
+  dropStoredEdits(state, state.editor.form);
   stopClip(state);
   state.editor = undefined;
 }

@@ -1,7 +1,9 @@
 // @ts-check
 // A meeting while a host changes its settings. All cards share one draft, and the screen follows the other hosts.
 import { t } from "../../../web/page/i18n.js";
-import { changesOf, discardDraft, editFields, isChanged, valuesOf } from "../../../web/page/state/drafts.js";
+import {
+  changesOf, discardDraft, dropStoredEdits, editFields, isChanged, valuesOf,
+} from "../../../web/page/state/drafts.js";
 import { ApiError, POLL_TIMEOUT, codeOf, isTransient } from "../client/api.js";
 import { HOME } from "./context.js";
 import { ServiceLoop, draftScope } from "./loop/loop.js";
@@ -128,7 +130,7 @@ export function pendingOnLink(state) {
  */
 function show(state, meeting) {
   state.meeting = { host_path: state.meeting.host_path, ...meeting };
-  editFields(state, settingsForm(state), {}); // an edit that is now the stored value must not return as a conflict
+  dropStoredEdits(state, settingsForm(state));
   if (!meeting.owns) discardDraft(state, ORGANISER_FORM); // only the owner has that form
 }
 

@@ -204,3 +204,17 @@ test("a member who takes no part in a vote stays out of it after a reload, until
   await tab.pass();
   assert.deepEqual([rollOf(council.state).not_taking_part, tab.state.drafts], [[], {}]);
 });
+
+test("the open panel follows another host's polls, and an edit that they have saved too does not return", async (t) => {
+  const tab = await startVoting(t, null, HOST);
+  await tab.showPanel();
+  await tab.pass(5000);
+  async function prepare(question) {
+    tab.client.routes["/polls?all"] = { current: null, others: [{ ...PREPARED, question }] };
+    await tab.pass(2100);
+    return valuesOf(tab.state, editorForm(tab.state, PREPARED)).question;
+  }
+  assert.equal(await prepare("Week?"), "Week?");
+  tab.polls.update(editFields, editorForm(tab.state, PREPARED), { question: "Hour?" });
+  assert.deepEqual([await prepare("Hour?"), await prepare("Month?")], ["Hour?", "Month?"]);
+});

@@ -82,6 +82,13 @@ export function editFields(state, { key, stored, audience = "" }, fields) {
 }
 
 /**
+ * Call it when the stored values arrive. An edit that has become the stored value could otherwise return as a conflict.
+ * @param {{drafts: Drafts}} state
+ * @param {Form} form
+ */
+export const dropStoredEdits = (state, form) => editFields(state, form, {});
+
+/**
  * Returns the names of the fields that both the user and someone else have changed, to different values.
  * @param {Readonly<{drafts: Drafts}>} state
  * @param {Form} form

@@ -5,6 +5,7 @@ import { ServiceLoop, draftScope } from "../loop/loop.js";
 import { poll } from "../loop/polling.js";
 import { initialBase } from "../loop/tasks.js";
 import { OVERVIEW, initialAgenda, readLists, setPolls } from "./agenda.js";
+import { settleEdits } from "./draft.js";
 import { settleTicks } from "./recorder.js";
 import { dropOpenedTerms } from "./terms.js";
 
@@ -38,6 +39,6 @@ export function startArchive(context, saveFile) {
   const { client, meeting, signal } = context;
   return new ServiceLoop(/** @type {Archive} */ ({ ...initialBase(), ...initialAgenda(), error: "" }), {
     io: { client, meeting, saveFile }, signal, drafts: draftScope(context, "polls"),
-    reconcilers: [readOverview, settleTicks, dropOpenedTerms, readLists],
+    reconcilers: [readOverview, settleTicks, settleEdits, dropOpenedTerms, readLists],
   });
 }

@@ -1,6 +1,6 @@
 // @ts-check
 // A poll or a vote while a host writes it.
-import { valuesOf } from "../../../../web/page/state/drafts.js";
+import { dropStoredEdits, valuesOf } from "../../../../web/page/state/drafts.js";
 import { codeOf } from "../../client/api.js";
 import { saveDraft } from "../loop/tasks.js";
 import { latestOf, refresh, refused } from "./agenda.js";
@@ -28,6 +28,16 @@ export function editorForm(state, poll) {
   if (!poll) return NEW_POLL;
   const { id, kind, question, choices = [] } = latestOf(state, poll);
   return { key: PREFIX + id, stored: { kind, question, choices: choices.join("\n") } };
+}
+
+/**
+ * The reconciler that ends an edit once another host has saved the same.
+ * @param {Agenda} state
+ * @param {Readonly<Agenda>} before
+ */
+export function settleEdits(state, before) {
+  if (state.polls === before.polls) return;
+  for (const poll of state.polls) if (PREFIX + poll.id in state.drafts) dropStoredEdits(state, editorForm(state, poll));
 }
 
 /**

@@ -10,6 +10,7 @@ import { moderates } from "../role.js";
 import { OVERVIEW, initialAgenda, knownPolls, listsOf, readLists, setPolls, wantLists } from "./agenda.js";
 import { blankBallots, initialBallots, isUnconfirmed, receiptsOf, retryBallots, settleChoices } from "./ballots.js";
 import { missingBallots } from "./closing.js";
+import { settleEdits } from "./draft.js";
 import { NO_PROPOSAL } from "./electorate.js";
 import { isCounted } from "./receipts.js";
 import { describeLostTicks, hasTicks, settleTicks, ticked } from "./recorder.js";
@@ -167,7 +168,8 @@ function receive(state, { current, earlier = false, others = [] }, listed) {
 }
 
 /**
- * Only the longer response has a running vote's roll, and the earlier vote to which ticks may belong.
+ * Only the longer response has a running vote's roll, and the earlier vote to which ticks may belong. Nothing announces
+ * a ballot, or a poll that another host prepares.
  * @param {PollsState} state
  */
 function readOverview(state) {
@@ -175,7 +177,7 @@ function readOverview(state) {
   const all = looking || hasTicks(state) || (running && moderates(state));
   pollInCall(state, OVERVIEW, {
     route: all ? "/polls?all" : "/polls",
-    watching: (running && looking) || Boolean(current && isUnconfirmed(state, current)),
+    watching: (looking && (running || moderates(state))) || Boolean(current && isUnconfirmed(state, current)),
     received: (later, overview) => receive(later, overview, all),
   });
 }
@@ -210,6 +212,6 @@ export function startPolls(context, call, saveFile) {
   return loopInCall(initial, {
     io: { client: context.client, meeting: context.meeting, call, saveFile, memory: tabMemory },
     drafts: draftScope(context, "polls"),
-    reconcilers: [settleTicks, dropOpenedTerms, verifyReceipts, followPanel, readOverview, readLists],
+    reconcilers: [settleTicks, settleEdits, dropOpenedTerms, verifyReceipts, followPanel, readOverview, readLists],
   });
 }
