@@ -124,7 +124,8 @@ export function installDesk(texts) {
       document.querySelector("#people-list li > button").click();
       [...document.querySelectorAll("#people-list button")].find(({ textContent }) => textContent === label).click();
       await new Promise((resolve) => setTimeout(resolve, OPEN_MS));
-      Object.assign(byId("new-name"), { value: name }).form.requestSubmit();
+      Object.assign(byId("new-name"), { value: name }).dispatchEvent(new Event("input", { bubbles: true }));
+      byId("new-name").form.requestSubmit();
     },
     async refuseScreen() {
       if (isOn("screen")) return;
