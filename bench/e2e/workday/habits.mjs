@@ -63,8 +63,10 @@ async function deleteOne(ctx) {
   await look(ctx, host, "chat");
   await look(ctx, guest, "notice-phone");
   await doubleClick(host, "#messages > :nth-child(3) button");
+  await doubleClick(host, "#confirm-yes");
   await shows(guest, "#chat-count", "2");
   await host.click("#messages > :last-child button");
+  await host.click("#confirm-yes");
   await shows(guest, "#chat-count", "1");
   assert(!(await guest.textContent("#notice")).includes("Laatste"), "a deleted message stays in the notice");
   assert(await guest.getAttribute("#chat-toggle", "aria-label") === "Discussion, 1 message non lu", "wrong plural");
