@@ -403,6 +403,21 @@ history:
   # first.
   max_size_mb: 4096
 
+# Labels that divide usage and quality by organisation. Use the same settings on all nodes.
+usage:
+  # Attribute of the access token that selects a participant's label from usage.values.
+  # attribute: organisation
+  # Labels, each with the values of usage.attribute that select it besides its own name. *
+  # matches any text, and the longest pattern wins.
+  # values:
+  #   justice: [justice.gouv.fr, "*.justice.gouv.fr"]
+  # Labels, each with its client networks, for participants whose token selects no label. The
+  # longest prefix wins. Behind a proxy, set trusted_proxies.
+  # networks:
+  #   culture: [192.0.2.0/24, 2001:db8:1::/48]
+  # Rooms that the usage report and its metrics leave out. * matches any text.
+  # ignore_rooms: ["connection-test-*"]
+
 # Recordings. Composite recordings of several participants require ffmpeg on this node.
 record:
   # Directory for recordings that are not uploaded to S3. Empty means the recordings

@@ -39,6 +39,8 @@ type Claims struct {
 	Job *Job `json:"mailleJob,omitempty"`
 	// User is the ID of a signed-in user of the meeting service. Unlike an attribute, other participants cannot read it.
 	User string `json:"mailleUser,omitempty"`
+	// Label is the session's usage label (see package label). Nodes set it on a join, and keep it in refreshed tokens.
+	Label string `json:"mailleLabel,omitempty"`
 	// Moved is true in the token with which MoveParticipant sends a participant to another room.
 	Moved bool `json:"mailleMoved,omitempty"`
 	// Muted identifies the tracks of a moved participant that were muted remotely, if the client may have missed that.

@@ -62,6 +62,7 @@ type Config struct {
 	Webhook         Webhook           `yaml:"webhook"`
 	Audit           Audit             `yaml:"audit"`
 	History         History           `yaml:"history"`
+	Usage           Usage             `yaml:"usage"`
 	Record          Record            `yaml:"record"`
 	Transcribe      Transcribe        `yaml:"transcribe"`
 	SIP             SIP               `yaml:"sip"`
@@ -255,9 +256,12 @@ func (c Config) SignalURL() string {
 	return "ws://" + c.AdvertiseAddr(c.Ports.Signal)
 }
 
-// RegionOf returns the region in RegionCIDRs with the longest prefix that contains addr, an IP
-// address with or without a port. It returns "" if there is none.
-func (c Config) RegionOf(addr string) string {
+// RegionOf is NameOf for RegionCIDRs.
+func (c Config) RegionOf(addr string) string { return c.RegionCIDRs.NameOf(addr) }
+
+// NameOf returns the name with the longest prefix that contains addr, an IP address with or without a port. It returns ""
+// if there is none.
+func (named Networks) NameOf(addr string) string {
 	ip, err := netip.ParseAddr(addr)
 	if err != nil {
 		ap, err := netip.ParseAddrPort(addr)
@@ -268,11 +272,11 @@ func (c Config) RegionOf(addr string) string {
 	}
 	ip = ip.Unmap().WithZone("")
 	best, bits := "", -1
-	for region, networks := range c.RegionCIDRs {
+	for name, networks := range named {
 		for _, n := range networks {
-			// There are no ties, because Validate rejects a network that is assigned to two regions.
+			// There are no ties, because Validate rejects a network that is assigned to two names.
 			if n.Contains(ip) && n.Bits() > bits {
-				best, bits = region, n.Bits()
+				best, bits = name, n.Bits()
 			}
 		}
 	}

@@ -36,7 +36,7 @@ func (p *fileParser) hides(f Field, prefix string, entry *ast.MappingValueNode) 
 	switch f.ptr(&p.c).(type) {
 	case *RoomPresets: // their metadata can be any text
 		return len(p.errs) > before
-	case *map[string]string, *Networks, *RoomRegions:
+	case *map[string]string, *Networks, *RoomRegions, *ValuePatterns:
 		for _, kv := range entries(entry.Value) {
 			// A name without an underscore, such as admin or dev, is also a likely name of a key or a room.
 			if name := kv.Key.GetToken().Value; strings.Contains(name, "_") && isSetting(prefix, name) {

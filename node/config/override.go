@@ -64,7 +64,7 @@ func (c *Config) set(f Field, origin, value string) error {
 	p := f.ptr(c)
 	var err error
 	switch p.(type) {
-	case *map[string]string, *Networks, *RoomRegions, *RoomPresets, *ICEServers, *SIPTrunks, *Scopes:
+	case *map[string]string, *Networks, *RoomRegions, *ValuePatterns, *RoomPresets, *ICEServers, *SIPTrunks, *Scopes:
 		err = setYAML(p, []byte(value))
 	default:
 		err = setText(p, value)

@@ -101,7 +101,7 @@ var liveSettings = []struct {
 
 var sectionTitles = map[string]string{
 	"": "General", "ports": "Ports", "turn": "TURN", "room": "Rooms",
-	"webhook": "Webhooks", "audit": "Audit log", "history": "Session history", "record": "Recording", "sip": "SIP",
+	"webhook": "Webhooks", "audit": "Audit log", "history": "Session history", "usage": "Usage labels", "record": "Recording", "sip": "SIP",
 	"destinations": "Destinations", "capacity": "Capacity",
 	"https": "HTTPS", "audio": "Active speakers", "limit": "Limits", "ingress": "Ingress",
 	"transcribe": "Subtitles",
@@ -195,7 +195,7 @@ func typeCell(t *testing.T, f Field) string {
 		name = "list of strings"
 	case *map[string]string:
 		name = "map of strings"
-	case *Networks, *RoomRegions:
+	case *Networks, *RoomRegions, *ValuePatterns:
 		name = "map of lists"
 	case *RoomPresets:
 		name = "map of maps"

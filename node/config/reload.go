@@ -14,7 +14,7 @@ import (
 var reloadableKeys = []string{
 	"keys", "scopes", "unscoped_keys", "webhook.", "limit.", "capacity.overload", "region_cidrs", "trusted_proxies", "destinations.", "log_level",
 	"room.auto_create", "room.max_participants", "room.empty_timeout_s", "room.departure_timeout_s", "room.room_configurations",
-	"sip.pin_hook.", "meetings.chat_file_mb", "meetings.accessibility.", "meetings.security_txt.",
+	"usage.", "sip.pin_hook.", "meetings.chat_file_mb", "meetings.accessibility.", "meetings.security_txt.",
 	"meetings.brand.", "meetings.oidc.name", "meetings.oidc.acr", "meetings.oidc.trust_email", "meetings.oidc.creator_domains", "meetings.oidc.creator_claims",
 	"meetings.oidc.allowed_domains", "meetings.oidc.allowed_claims", "meetings.oidc.member_domains", "meetings.oidc.member_claims",
 }

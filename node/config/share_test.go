@@ -34,6 +34,8 @@ func everySetting(t *testing.T) Config {
 			*p = Networks{"paris": {netip.MustParsePrefix("2001:db8::/32")}}
 		case *RoomRegions:
 			*p = RoomRegions{"a: *": {"paris", "lyon"}}
+		case *ValuePatterns:
+			*p = ValuePatterns{"a": {"*: b"}}
 		case *RoomPresets:
 			*p = RoomPresets{"a: b": {Metadata: "c", Agents: []*livekit.RoomAgentDispatch{{AgentName: "d"}}}}
 		case *ICEServers:

@@ -18,7 +18,7 @@ type Keyring [][]byte
 // gossipKeyLen is the key length of AES-256, in bytes.
 const gossipKeyLen = 32
 
-// Networks maps region names to networks.
+// Networks maps the names of regions or labels to networks.
 type Networks map[string][]netip.Prefix
 
 // Prefixes is a list of networks. In the file, an address stands for the network that contains only that address.
@@ -125,6 +125,8 @@ func setNode(p any, n ast.Node) error {
 	case *Networks:
 		return mapping(n, p, prefixes)
 	case *RoomRegions:
+		return mapping(n, p, list)
+	case *ValuePatterns:
 		return mapping(n, p, list)
 	case *Scopes:
 		return p.set(n)

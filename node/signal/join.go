@@ -34,6 +34,7 @@ func NewJoin(token string, claims *auth.Claims, req *livekit.JoinRequest) (*Join
 			return nil, badRequest("the %s is longer than %d bytes", n.what, MaxName)
 		}
 	}
+	signed := claims.Attributes
 	claims, err := mergeMetadata(claims, req)
 	if err != nil {
 		return nil, err
@@ -49,7 +50,7 @@ func NewJoin(token string, claims *auth.Claims, req *livekit.JoinRequest) (*Join
 	}
 	return &Join{
 		Room: room, Identity: claims.Identity, Name: claims.Name,
-		Token: token, Claims: claims, Client: client, Arrived: time.Now(),
+		Token: token, Claims: claims, SignedAttributes: signed, Client: client, Arrived: time.Now(),
 		AutoSubscribe:     settings.GetAutoSubscribe(),
 		AutoSubscribeData: settings.GetAutoSubscribeDataTrack(),
 		AdaptiveStream:    settings.GetAdaptiveStream(),

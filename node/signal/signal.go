@@ -68,6 +68,8 @@ type Join struct {
 	// Claims holds the token's verified claims, merged with the join request's metadata and attributes if the token
 	// allows that.
 	Claims *auth.Claims
+	// SignedAttributes holds the token's attributes without those of the join request.
+	SignedAttributes map[string]string
 	// Amend, unless it is nil, changes the state that a returning client inherits from its earlier session. A feature uses
 	// it for rights that have changed while the client was away. It runs on the room's loop.
 	Amend func(*livekit.ParticipantInfo)

@@ -894,6 +894,9 @@ type UsageMonth struct {
 	ParticipantSeconds int64                  `protobuf:"varint,4,opt,name=participant_seconds,json=participantSeconds,proto3" json:"participant_seconds,omitempty"`
 	RatedCalls         int64                  `protobuf:"varint,5,opt,name=rated_calls,json=ratedCalls,proto3" json:"rated_calls,omitempty"`
 	PoorCalls          int64                  `protobuf:"varint,6,opt,name=poor_calls,json=poorCalls,proto3" json:"poor_calls,omitempty"`
+	FailedJoins        int64                  `protobuf:"varint,7,opt,name=failed_joins,json=failedJoins,proto3" json:"failed_joins,omitempty"`
+	Labels             []*UsageLabel          `protobuf:"bytes,8,rep,name=labels,proto3" json:"labels,omitempty"`                           // by name; the stored entries of v1.4.0 have none
+	MergedRuns         []string               `protobuf:"bytes,9,rep,name=merged_runs,json=mergedRuns,proto3" json:"merged_runs,omitempty"` // only stored: the shares that this one replaces
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -970,18 +973,197 @@ func (x *UsageMonth) GetPoorCalls() int64 {
 	return 0
 }
 
-type UsageResponse struct {
+func (x *UsageMonth) GetFailedJoins() int64 {
+	if x != nil {
+		return x.FailedJoins
+	}
+	return 0
+}
+
+func (x *UsageMonth) GetLabels() []*UsageLabel {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
+}
+
+func (x *UsageMonth) GetMergedRuns() []string {
+	if x != nil {
+		return x.MergedRuns
+	}
+	return nil
+}
+
+// The part of a UsageMonth that has one label. A meeting counts for each label that took part in it.
+type UsageLabel struct {
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	Label              string                 `protobuf:"bytes,1,opt,name=label,proto3" json:"label,omitempty"`
+	Meetings           int64                  `protobuf:"varint,2,opt,name=meetings,proto3" json:"meetings,omitempty"`
+	Participants       int64                  `protobuf:"varint,3,opt,name=participants,proto3" json:"participants,omitempty"`
+	ParticipantSeconds int64                  `protobuf:"varint,4,opt,name=participant_seconds,json=participantSeconds,proto3" json:"participant_seconds,omitempty"`
+	RatedCalls         int64                  `protobuf:"varint,5,opt,name=rated_calls,json=ratedCalls,proto3" json:"rated_calls,omitempty"`
+	PoorCalls          int64                  `protobuf:"varint,6,opt,name=poor_calls,json=poorCalls,proto3" json:"poor_calls,omitempty"`
+	FailedJoins        int64                  `protobuf:"varint,7,opt,name=failed_joins,json=failedJoins,proto3" json:"failed_joins,omitempty"`
+	// Only stored. Each identity sets one bit, so the number of bits is a lower bound on the distinct identities.
+	IdentityBits  uint32 `protobuf:"fixed32,8,opt,name=identity_bits,json=identityBits,proto3" json:"identity_bits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UsageLabel) Reset() {
+	*x = UsageLabel{}
+	mi := &file_admin_users_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UsageLabel) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UsageLabel) ProtoMessage() {}
+
+func (x *UsageLabel) ProtoReflect() protoreflect.Message {
+	mi := &file_admin_users_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UsageLabel.ProtoReflect.Descriptor instead.
+func (*UsageLabel) Descriptor() ([]byte, []int) {
+	return file_admin_users_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *UsageLabel) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+func (x *UsageLabel) GetMeetings() int64 {
+	if x != nil {
+		return x.Meetings
+	}
+	return 0
+}
+
+func (x *UsageLabel) GetParticipants() int64 {
+	if x != nil {
+		return x.Participants
+	}
+	return 0
+}
+
+func (x *UsageLabel) GetParticipantSeconds() int64 {
+	if x != nil {
+		return x.ParticipantSeconds
+	}
+	return 0
+}
+
+func (x *UsageLabel) GetRatedCalls() int64 {
+	if x != nil {
+		return x.RatedCalls
+	}
+	return 0
+}
+
+func (x *UsageLabel) GetPoorCalls() int64 {
+	if x != nil {
+		return x.PoorCalls
+	}
+	return 0
+}
+
+func (x *UsageLabel) GetFailedJoins() int64 {
+	if x != nil {
+		return x.FailedJoins
+	}
+	return 0
+}
+
+func (x *UsageLabel) GetIdentityBits() uint32 {
+	if x != nil {
+		return x.IdentityBits
+	}
+	return 0
+}
+
+// Stored. It names the run of a node that counts a meeting for a label.
+type UsageClaim struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Months        []*UsageMonth          `protobuf:"bytes,1,rep,name=months,proto3" json:"months,omitempty"`            // oldest first
-	Csv           []string               `protobuf:"bytes,2,rep,name=csv,proto3" json:"csv,omitempty"`                  // the same as lines, with a header
-	CsvFr         []string               `protobuf:"bytes,3,rep,name=csv_fr,json=csvFr,proto3" json:"csv_fr,omitempty"` // for a French spreadsheet: a byte order mark, semicolons and decimal commas
+	Room          string                 `protobuf:"bytes,1,opt,name=room,proto3" json:"room,omitempty"`
+	Run           string                 `protobuf:"bytes,2,opt,name=run,proto3" json:"run,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UsageClaim) Reset() {
+	*x = UsageClaim{}
+	mi := &file_admin_users_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UsageClaim) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UsageClaim) ProtoMessage() {}
+
+func (x *UsageClaim) ProtoReflect() protoreflect.Message {
+	mi := &file_admin_users_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UsageClaim.ProtoReflect.Descriptor instead.
+func (*UsageClaim) Descriptor() ([]byte, []int) {
+	return file_admin_users_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *UsageClaim) GetRoom() string {
+	if x != nil {
+		return x.Room
+	}
+	return ""
+}
+
+func (x *UsageClaim) GetRun() string {
+	if x != nil {
+		return x.Run
+	}
+	return ""
+}
+
+type UsageResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Months []*UsageMonth          `protobuf:"bytes,1,rep,name=months,proto3" json:"months,omitempty"`            // oldest first
+	Csv    []string               `protobuf:"bytes,2,rep,name=csv,proto3" json:"csv,omitempty"`                  // the same as lines, with a header
+	CsvFr  []string               `protobuf:"bytes,3,rep,name=csv_fr,json=csvFr,proto3" json:"csv_fr,omitempty"` // for a French spreadsheet: a byte order mark, semicolons and decimal commas
+	// The same two, with a line for each month and label.
+	LabelCsv      []string `protobuf:"bytes,4,rep,name=label_csv,json=labelCsv,proto3" json:"label_csv,omitempty"`
+	LabelCsvFr    []string `protobuf:"bytes,5,rep,name=label_csv_fr,json=labelCsvFr,proto3" json:"label_csv_fr,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UsageResponse) Reset() {
 	*x = UsageResponse{}
-	mi := &file_admin_users_proto_msgTypes[12]
+	mi := &file_admin_users_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -993,7 +1175,7 @@ func (x *UsageResponse) String() string {
 func (*UsageResponse) ProtoMessage() {}
 
 func (x *UsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[12]
+	mi := &file_admin_users_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1006,7 +1188,7 @@ func (x *UsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageResponse.ProtoReflect.Descriptor instead.
 func (*UsageResponse) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{12}
+	return file_admin_users_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *UsageResponse) GetMonths() []*UsageMonth {
@@ -1026,6 +1208,20 @@ func (x *UsageResponse) GetCsv() []string {
 func (x *UsageResponse) GetCsvFr() []string {
 	if x != nil {
 		return x.CsvFr
+	}
+	return nil
+}
+
+func (x *UsageResponse) GetLabelCsv() []string {
+	if x != nil {
+		return x.LabelCsv
+	}
+	return nil
+}
+
+func (x *UsageResponse) GetLabelCsvFr() []string {
+	if x != nil {
+		return x.LabelCsvFr
 	}
 	return nil
 }
@@ -1115,7 +1311,7 @@ const file_admin_users_proto_rawDesc = "" +
 	"\vClaimsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x0e\n" +
-	"\fUsageRequest\"\xd3\x01\n" +
+	"\fUsageRequest\"\xc9\x02\n" +
 	"\n" +
 	"UsageMonth\x12\x14\n" +
 	"\x05month\x18\x01 \x01(\tR\x05month\x12\x1a\n" +
@@ -1125,11 +1321,34 @@ const file_admin_users_proto_rawDesc = "" +
 	"\vrated_calls\x18\x05 \x01(\x03R\n" +
 	"ratedCalls\x12\x1d\n" +
 	"\n" +
-	"poor_calls\x18\x06 \x01(\x03R\tpoorCalls\"j\n" +
+	"poor_calls\x18\x06 \x01(\x03R\tpoorCalls\x12!\n" +
+	"\ffailed_joins\x18\a \x01(\x03R\vfailedJoins\x120\n" +
+	"\x06labels\x18\b \x03(\v2\x18.maille.admin.UsageLabelR\x06labels\x12\x1f\n" +
+	"\vmerged_runs\x18\t \x03(\tR\n" +
+	"mergedRuns\"\x9b\x02\n" +
+	"\n" +
+	"UsageLabel\x12\x14\n" +
+	"\x05label\x18\x01 \x01(\tR\x05label\x12\x1a\n" +
+	"\bmeetings\x18\x02 \x01(\x03R\bmeetings\x12\"\n" +
+	"\fparticipants\x18\x03 \x01(\x03R\fparticipants\x12/\n" +
+	"\x13participant_seconds\x18\x04 \x01(\x03R\x12participantSeconds\x12\x1f\n" +
+	"\vrated_calls\x18\x05 \x01(\x03R\n" +
+	"ratedCalls\x12\x1d\n" +
+	"\n" +
+	"poor_calls\x18\x06 \x01(\x03R\tpoorCalls\x12!\n" +
+	"\ffailed_joins\x18\a \x01(\x03R\vfailedJoins\x12#\n" +
+	"\ridentity_bits\x18\b \x01(\aR\fidentityBits\"2\n" +
+	"\n" +
+	"UsageClaim\x12\x12\n" +
+	"\x04room\x18\x01 \x01(\tR\x04room\x12\x10\n" +
+	"\x03run\x18\x02 \x01(\tR\x03run\"\xa9\x01\n" +
 	"\rUsageResponse\x120\n" +
 	"\x06months\x18\x01 \x03(\v2\x18.maille.admin.UsageMonthR\x06months\x12\x10\n" +
 	"\x03csv\x18\x02 \x03(\tR\x03csv\x12\x15\n" +
-	"\x06csv_fr\x18\x03 \x03(\tR\x05csvFrB\x1cZ\x1amaille/proto/admin;adminpbb\x06proto3"
+	"\x06csv_fr\x18\x03 \x03(\tR\x05csvFr\x12\x1b\n" +
+	"\tlabel_csv\x18\x04 \x03(\tR\blabelCsv\x12 \n" +
+	"\flabel_csv_fr\x18\x05 \x03(\tR\n" +
+	"labelCsvFrB\x1cZ\x1amaille/proto/admin;adminpbb\x06proto3"
 
 var (
 	file_admin_users_proto_rawDescOnce sync.Once
@@ -1143,7 +1362,7 @@ func file_admin_users_proto_rawDescGZIP() []byte {
 	return file_admin_users_proto_rawDescData
 }
 
-var file_admin_users_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_admin_users_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_admin_users_proto_goTypes = []any{
 	(*User)(nil),              // 0: maille.admin.User
 	(*SearchRequest)(nil),     // 1: maille.admin.SearchRequest
@@ -1157,30 +1376,33 @@ var file_admin_users_proto_goTypes = []any{
 	(*SignInTest)(nil),        // 9: maille.admin.SignInTest
 	(*UsageRequest)(nil),      // 10: maille.admin.UsageRequest
 	(*UsageMonth)(nil),        // 11: maille.admin.UsageMonth
-	(*UsageResponse)(nil),     // 12: maille.admin.UsageResponse
-	nil,                       // 13: maille.admin.SignInTest.ClaimsEntry
-	(*Meeting)(nil),           // 14: maille.admin.Meeting
-	(*sessions.Session)(nil),  // 15: maille.sessions.Session
-	(*sessions.Coverage)(nil), // 16: maille.sessions.Coverage
+	(*UsageLabel)(nil),        // 12: maille.admin.UsageLabel
+	(*UsageClaim)(nil),        // 13: maille.admin.UsageClaim
+	(*UsageResponse)(nil),     // 14: maille.admin.UsageResponse
+	nil,                       // 15: maille.admin.SignInTest.ClaimsEntry
+	(*Meeting)(nil),           // 16: maille.admin.Meeting
+	(*sessions.Session)(nil),  // 17: maille.sessions.Session
+	(*sessions.Coverage)(nil), // 18: maille.sessions.Coverage
 }
 var file_admin_users_proto_depIdxs = []int32{
 	0,  // 0: maille.admin.SearchResponse.users:type_name -> maille.admin.User
-	14, // 1: maille.admin.SearchResponse.meetings:type_name -> maille.admin.Meeting
+	16, // 1: maille.admin.SearchResponse.meetings:type_name -> maille.admin.Meeting
 	0,  // 2: maille.admin.UserReport.user:type_name -> maille.admin.User
-	14, // 3: maille.admin.UserReport.meetings:type_name -> maille.admin.Meeting
-	15, // 4: maille.admin.UserReport.sessions:type_name -> maille.sessions.Session
-	16, // 5: maille.admin.UserReport.coverage:type_name -> maille.sessions.Coverage
+	16, // 3: maille.admin.UserReport.meetings:type_name -> maille.admin.Meeting
+	17, // 4: maille.admin.UserReport.sessions:type_name -> maille.sessions.Session
+	18, // 5: maille.admin.UserReport.coverage:type_name -> maille.sessions.Coverage
 	8,  // 6: maille.admin.UserReport.attendance:type_name -> maille.admin.Attendance
 	7,  // 7: maille.admin.UserReport.votes:type_name -> maille.admin.Vote
 	6,  // 8: maille.admin.UserReport.memberships:type_name -> maille.admin.Membership
 	5,  // 9: maille.admin.UserReport.prepared_groups:type_name -> maille.admin.PreparedGroup
-	13, // 10: maille.admin.SignInTest.claims:type_name -> maille.admin.SignInTest.ClaimsEntry
-	11, // 11: maille.admin.UsageResponse.months:type_name -> maille.admin.UsageMonth
-	12, // [12:12] is the sub-list for method output_type
-	12, // [12:12] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	15, // 10: maille.admin.SignInTest.claims:type_name -> maille.admin.SignInTest.ClaimsEntry
+	12, // 11: maille.admin.UsageMonth.labels:type_name -> maille.admin.UsageLabel
+	11, // 12: maille.admin.UsageResponse.months:type_name -> maille.admin.UsageMonth
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_admin_users_proto_init() }
@@ -1195,7 +1417,7 @@ func file_admin_users_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_admin_users_proto_rawDesc), len(file_admin_users_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

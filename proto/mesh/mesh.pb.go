@@ -2398,7 +2398,8 @@ type Open struct {
 	TakeOver      bool   `protobuf:"varint,11,opt,name=take_over,json=takeOver,proto3" json:"take_over,omitempty"`
 	Placement     string `protobuf:"bytes,12,opt,name=placement,proto3" json:"placement,omitempty"` // see signal.Join for this field and the next
 	AddrVerified  bool   `protobuf:"varint,13,opt,name=addr_verified,json=addrVerified,proto3" json:"addr_verified,omitempty"`
-	ElapsedMs     uint32 `protobuf:"varint,14,opt,name=elapsed_ms,json=elapsedMs,proto3" json:"elapsed_ms,omitempty"` // since the request arrived on the entry node
+	ElapsedMs     uint32 `protobuf:"varint,14,opt,name=elapsed_ms,json=elapsedMs,proto3" json:"elapsed_ms,omitempty"`   // since the request arrived on the entry node
+	UsageLabel    string `protobuf:"bytes,15,opt,name=usage_label,json=usageLabel,proto3" json:"usage_label,omitempty"` // see auth.Claims.Label
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2529,6 +2530,13 @@ func (x *Open) GetElapsedMs() uint32 {
 		return x.ElapsedMs
 	}
 	return 0
+}
+
+func (x *Open) GetUsageLabel() string {
+	if x != nil {
+		return x.UsageLabel
+	}
+	return ""
 }
 
 // If both fields are empty, the session runs on this node. Otherwise the stream ends, and the
@@ -2842,7 +2850,7 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x06closed\x18\x04 \x01(\v2\x13.maille.mesh.ClosedH\x00R\x06closed\x12+\n" +
 	"\x0fshared_delay_ms\x18\x05 \x01(\rH\x01R\rsharedDelayMs\x88\x01\x01B\x06\n" +
 	"\x04bodyB\x12\n" +
-	"\x10_shared_delay_ms\"\x8b\x03\n" +
+	"\x10_shared_delay_ms\"\xac\x03\n" +
 	"\x04Open\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12\x19\n" +
 	"\broom_sid\x18\x02 \x01(\tR\aroomSid\x12\x14\n" +
@@ -2860,7 +2868,9 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\tplacement\x18\f \x01(\tR\tplacement\x12#\n" +
 	"\raddr_verified\x18\r \x01(\bR\faddrVerified\x12\x1d\n" +
 	"\n" +
-	"elapsed_ms\x18\x0e \x01(\rR\telapsedMs\">\n" +
+	"elapsed_ms\x18\x0e \x01(\rR\telapsedMs\x12\x1f\n" +
+	"\vusage_label\x18\x0f \x01(\tR\n" +
+	"usageLabel\">\n" +
 	"\x06Opened\x12\x1c\n" +
 	"\telsewhere\x18\x01 \x01(\tR\telsewhere\x12\x16\n" +
 	"\x06moving\x18\x02 \x01(\bR\x06moving\"4\n" +

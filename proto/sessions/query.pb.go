@@ -38,6 +38,7 @@ type ListRequest struct {
 	// Further values that identity and room accept.
 	MoreIdentities []string `protobuf:"bytes,10,rep,name=more_identities,json=moreIdentities,proto3" json:"more_identities,omitempty"`
 	MoreRooms      []string `protobuf:"bytes,11,rep,name=more_rooms,json=moreRooms,proto3" json:"more_rooms,omitempty"`
+	Label          string   `protobuf:"bytes,12,opt,name=label,proto3" json:"label,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -147,6 +148,13 @@ func (x *ListRequest) GetMoreRooms() []string {
 		return x.MoreRooms
 	}
 	return nil
+}
+
+func (x *ListRequest) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
 }
 
 type ListResponse struct {
@@ -689,7 +697,7 @@ var File_sessions_query_proto protoreflect.FileDescriptor
 
 const file_sessions_query_proto_rawDesc = "" +
 	"\n" +
-	"\x14sessions/query.proto\x12\x0fmaille.sessions\x1a\x16sessions/session.proto\"\xc0\x02\n" +
+	"\x14sessions/query.proto\x12\x0fmaille.sessions\x1a\x16sessions/session.proto\"\xd6\x02\n" +
 	"\vListRequest\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x12\n" +
 	"\x04room\x18\x02 \x01(\tR\x04room\x12\x19\n" +
@@ -704,7 +712,8 @@ const file_sessions_query_proto_rawDesc = "" +
 	"\x0fmore_identities\x18\n" +
 	" \x03(\tR\x0emoreIdentities\x12\x1d\n" +
 	"\n" +
-	"more_rooms\x18\v \x03(\tR\tmoreRooms\"\xa3\x01\n" +
+	"more_rooms\x18\v \x03(\tR\tmoreRooms\x12\x14\n" +
+	"\x05label\x18\f \x01(\tR\x05label\"\xa3\x01\n" +
 	"\fListResponse\x124\n" +
 	"\bsessions\x18\x01 \x03(\v2\x18.maille.sessions.SessionR\bsessions\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x125\n" +

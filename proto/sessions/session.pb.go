@@ -160,7 +160,8 @@ type Session struct {
 	Events         []*Event               `protobuf:"bytes,14,rep,name=events,proto3" json:"events,omitempty"`
 	AllowedRegions []string               `protobuf:"bytes,15,rep,name=allowed_regions,json=allowedRegions,proto3" json:"allowed_regions,omitempty"` // of the room; empty means all
 	TraceId        string                 `protobuf:"bytes,16,opt,name=trace_id,json=traceId,proto3" json:"trace_id,omitempty"`
-	User           string                 `protobuf:"bytes,28,opt,name=user,proto3" json:"user,omitempty"` // the ID of a user of the meeting service, whose identity differs in each meeting
+	User           string                 `protobuf:"bytes,28,opt,name=user,proto3" json:"user,omitempty"`   // the ID of a user of the meeting service, whose identity differs in each meeting
+	Label          string                 `protobuf:"bytes,33,opt,name=label,proto3" json:"label,omitempty"` // the usage label; empty if none are configured
 	// The next fields describe the latest leg.
 	Node      string `protobuf:"bytes,17,opt,name=node,proto3" json:"node,omitempty"`
 	Region    string `protobuf:"bytes,18,opt,name=region,proto3" json:"region,omitempty"`
@@ -329,6 +330,13 @@ func (x *Session) GetTraceId() string {
 func (x *Session) GetUser() string {
 	if x != nil {
 		return x.User
+	}
+	return ""
+}
+
+func (x *Session) GetLabel() string {
+	if x != nil {
+		return x.Label
 	}
 	return ""
 }
@@ -1360,7 +1368,7 @@ var File_sessions_session_proto protoreflect.FileDescriptor
 
 const file_sessions_session_proto_rawDesc = "" +
 	"\n" +
-	"\x16sessions/session.proto\x12\x0fmaille.sessions\"\xa3\b\n" +
+	"\x16sessions/session.proto\x12\x0fmaille.sessions\"\xb9\b\n" +
 	"\aSession\x12\x10\n" +
 	"\x03sid\x18\x01 \x01(\tR\x03sid\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x12\n" +
@@ -1380,7 +1388,8 @@ const file_sessions_session_proto_rawDesc = "" +
 	"\x06events\x18\x0e \x03(\v2\x16.maille.sessions.EventR\x06events\x12'\n" +
 	"\x0fallowed_regions\x18\x0f \x03(\tR\x0eallowedRegions\x12\x19\n" +
 	"\btrace_id\x18\x10 \x01(\tR\atraceId\x12\x12\n" +
-	"\x04user\x18\x1c \x01(\tR\x04user\x12\x12\n" +
+	"\x04user\x18\x1c \x01(\tR\x04user\x12\x14\n" +
+	"\x05label\x18! \x01(\tR\x05label\x12\x12\n" +
 	"\x04node\x18\x11 \x01(\tR\x04node\x12\x16\n" +
 	"\x06region\x18\x12 \x01(\tR\x06region\x12\x1d\n" +
 	"\n" +
