@@ -11,6 +11,7 @@ import (
 
 	"maille/mesh/view"
 	"maille/placement/consensus"
+	"maille/placement/policy"
 	meshpb "maille/proto/mesh"
 )
 
@@ -26,21 +27,21 @@ const (
 // initialServers returns the Raft servers of a new cluster: the first expect voter-eligible nodes in name order. It
 // returns nil if gossip has not discovered that many yet.
 func initialServers(v view.Snapshot, expect int) []consensus.Server {
-	var eligible []voter
+	var eligible []policy.Candidate
 	incarnations := map[string]string{}
 	for _, n := range v.Nodes {
 		if n.Voter && n.State == view.Serving && n.Incarnation != "" && len(eligible) < expect {
-			eligible = append(eligible, voter{name: n.Name, region: n.Region})
+			eligible = append(eligible, policy.Candidate{Name: n.Name, Region: n.Region})
 			incarnations[n.Name] = n.Incarnation
 		}
 	}
 	if len(eligible) < expect {
 		return nil
 	}
-	voting := spreadVoters(eligible, oddVoterCount(expect))
+	voting := policy.SpreadVoters(eligible, policy.VoterCount(expect))
 	var out []consensus.Server
 	for _, w := range eligible {
-		out = append(out, consensus.Server{Name: w.name, Incarnation: incarnations[w.name], Voter: slices.Contains(voting, w.name)})
+		out = append(out, consensus.Server{Name: w.Name, Incarnation: incarnations[w.Name], Voter: slices.Contains(voting, w.Name)})
 	}
 	slices.SortFunc(out, func(a, b consensus.Server) int { return cmp.Compare(a.Name, b.Name) })
 	return out

@@ -2,7 +2,6 @@ package placement
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -324,39 +323,6 @@ func TestNextMembershipChange(t *testing.T) {
 			}
 		})
 	}
-}
-
-// Voters are spread evenly: a region never has two more voters than another region that still has a non-voting server.
-func TestVotersAreSpreadOverRegions(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		var from []voter
-		have := map[string]int{}
-		for i := range rapid.IntRange(0, 12).Draw(t, "n") {
-			v := voter{name: fmt.Sprintf("n%02d", i), region: rapid.SampledFrom([]string{"p", "l", "m"}).Draw(t, "region"), votes: rapid.Bool().Draw(t, "votes")}
-			from = append(from, v)
-			have[v.region]++
-		}
-		count := oddVoterCount(len(from))
-		region := map[string]string{}
-		for _, v := range from {
-			region[v.name] = v.region
-		}
-		got := spreadVoters(slices.Clone(from), count)
-		if len(got) != count || len(slices.Compact(slices.Clone(got))) != len(got) {
-			t.Fatalf("%d of %d: %v", len(got), count, got)
-		}
-		took := map[string]int{}
-		for _, n := range got {
-			took[region[n]]++
-		}
-		for a := range have {
-			for b := range have {
-				if took[a] > took[b]+1 && took[b] < have[b] {
-					t.Fatalf("%v of %v", took, have)
-				}
-			}
-		}
-	})
 }
 
 func TestBetterLeaderHasLowerMedianRTT(t *testing.T) {

@@ -1,21 +1,18 @@
 package placement
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
 
 	"maille/mesh/view"
 	"maille/placement/consensus"
+	"maille/placement/policy"
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"
 )
 
 const (
-	// maxVoters limits the number of voters, because every commit waits for a majority. With five voters a commit waits
-	// for the third-fastest server; with seven it would wait for the fourth-fastest.
-	maxVoters = 5
 	// minVoters is the number below which stopping nodes does not shrink the voters. With fewer, a single disk would hold
 	// the only copy of a commit, and the cluster could not restart without that one node.
 	minVoters = 3
@@ -191,7 +188,7 @@ func (m membership) quorumWithout(s consensus.Server) bool {
 	return alive > voters/2
 }
 
-// wantedVoters returns the desired set of voters: an odd number of servers, at most maxVoters, spread across the
+// wantedVoters returns the desired set of voters: an odd number of servers, at most policy.MaxVoters, spread across the
 // regions. It prefers live servers and, among those, current voters. Missing voters still count toward the size of the
 // set, so that losing a node does not leave the cluster with fewer voters and lower fault tolerance.
 // Stopped voters count only toward minVoters.
@@ -199,9 +196,9 @@ func (m membership) wantedVoters() []string {
 	voters := countFunc(m.servers, func(s consensus.Server) bool { return s.Voter })
 	handover := m.handingOver()
 	// A briefly missing voter keeps its place, unless the set is changing anyway.
-	changing := handover || voters%2 == 0 || voters > maxVoters
+	changing := handover || voters%2 == 0 || voters > policy.MaxVoters
 	var (
-		candidates       []voter
+		candidates       []policy.Candidate
 		missing, stopped []string
 	)
 	for _, s := range m.servers {
@@ -215,60 +212,17 @@ func (m membership) wantedVoters() []string {
 			if region == "" && m.recorded != nil {
 				region = m.recorded.Node(s.Name).GetRegion()
 			}
-			candidates = append(candidates, voter{name: s.Name, region: region, votes: s.Voter, leads: s.Name == m.self})
+			candidates = append(candidates, policy.Candidate{Name: s.Name, Region: region, Votes: s.Voter, Leads: s.Name == m.self})
 		default:
 			missing = append(missing, s.Name)
 		}
 	}
 	members := len(candidates) + len(missing)
-	size := oddVoterCount(max(members, min(members+len(stopped), minVoters)))
+	size := policy.VoterCount(max(members, min(members+len(stopped), minVoters)))
 	if len(candidates) <= size/2 && handover {
 		size = min(size, minVoters) // a smaller set may still have a majority
 	}
-	return slices.Concat(spreadVoters(candidates, size), missing, stopped)[:size]
-}
-
-func oddVoterCount(n int) int {
-	n = min(n, maxVoters)
-	if n > 0 && n%2 == 0 {
-		n--
-	}
-	return n
-}
-
-type voter struct {
-	name, region string
-	votes, leads bool
-}
-
-func trueFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return -1
-	}
-	return 1
-}
-
-// spreadVoters selects up to count names, round-robin across the regions.
-func spreadVoters(from []voter, count int) []string {
-	slices.SortFunc(from, func(a, b voter) int {
-		return cmp.Or(trueFirst(a.votes, b.votes), trueFirst(a.leads, b.leads), cmp.Compare(a.name, b.name))
-	})
-	var out []string
-	taken := make([]bool, len(from))
-	for len(out) < min(count, len(from)) {
-		regions := map[string]bool{}
-		for i, v := range from {
-			if !taken[i] && !regions[v.region] && len(out) < count {
-				taken[i], regions[v.region] = true, true
-				out = append(out, v.name)
-			}
-		}
-	}
-	slices.Sort(out)
-	return out
+	return slices.Concat(policy.SpreadVoters(candidates, size), missing, stopped)[:size]
 }
 
 const (

@@ -13,6 +13,7 @@ import (
 	_ "maille/bench/fixedseed"
 	"maille/mesh/view"
 	"maille/placement/consensus"
+	"maille/placement/policy"
 	meshpb "maille/proto/mesh"
 )
 
@@ -27,7 +28,7 @@ func TestHandoverNeverLowersFaultTolerance(t *testing.T) {
 			if i == 0 {
 				fates = fates[:3]
 			}
-			m.servers = append(m.servers, consensus.Server{Name: name, Voter: i < oddVoterCount(size)})
+			m.servers = append(m.servers, consensus.Server{Name: name, Voter: i < policy.VoterCount(size)})
 			fate := rapid.SampledFrom(fates).Draw(t, "fate")
 			n := view.Node{Name: name, Region: rapid.SampledFrom([]string{"p", "l", "m"}).Draw(t, "region"), Voter: fate != "stops"}
 			if fate == "left" {

@@ -11,6 +11,7 @@ import (
 
 	"maille/bench/sim"
 	"maille/mesh/view"
+	"maille/placement/policy"
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"
 )
@@ -21,7 +22,7 @@ var burstRooms = flag.Int("rooms", 300, "number of rooms in the tests of bursts"
 func wanMesh(t *testing.T, names ...string) (*mesh, *node) {
 	m := newMesh(t, "", names...)
 	m.net.Default(sim.Path{Delay: 50 * time.Millisecond})
-	return m, m.leader(len(names), oddVoterCount(len(names)))
+	return m, m.leader(len(names), policy.VoterCount(len(names)))
 }
 
 // openRooms commits burstRooms rooms that the given node serves, and returns their records.

@@ -7,15 +7,17 @@ import (
 )
 
 const (
-	// Utilisation adds no cost up to freeUtilisation. Above that, the cost grows quadratically and
-	// reaches hotCost at fullUtilisation. The remaining capacity is reserved for participants that fail over from
-	// another node, so a node above fullUtilisation is chosen last.
-	freeUtilisation, fullUtilisation = 0.5, 0.85
-	hotCost                          = 60.0
-	fullCost                         = 1000.0
-	// busyUtilisation is the point at which the load cost equals newNodeCost, so that another node in the region
+	// FullUtilisation is the point above which a node is chosen last. The remaining capacity is reserved for
+	// participants that fail over from another node.
+	FullUtilisation = 0.85
+	// Utilisation adds no cost up to freeUtilisation. Above that, the cost grows quadratically and reaches hotCost at
+	// FullUtilisation.
+	freeUtilisation = 0.5
+	hotCost         = 60.0
+	fullCost        = 1000.0
+	// BusyUtilisation is the point at which the load cost equals newNodeCost, so that another node in the region
 	// becomes cheaper.
-	busyUtilisation = 0.7
+	BusyUtilisation = 0.7
 	// perParticipantCost spreads participants across idle nodes: 50 participants cost 1 ms.
 	perParticipantCost = 0.02
 	// minSampleParticipants is the number of participants a node needs before its utilisation gives a reliable estimate
@@ -45,20 +47,20 @@ func loadCost(l view.Load, recent int) float64 {
 		cost += 2 * fullCost * float64(l.Overload-view.RefusesRecordings)
 	}
 	switch {
-	case use >= fullUtilisation:
+	case use >= FullUtilisation:
 		cost += fullCost * (1 + min(use, 1))
 	case use > freeUtilisation:
-		x := (use - freeUtilisation) / (fullUtilisation - freeUtilisation)
+		x := (use - freeUtilisation) / (FullUtilisation - freeUtilisation)
 		cost += hotCost * x * x
 	}
 	return cost
 }
 
 // Busy reports whether a node has little spare capacity. before is the previous result for that node, which provides
-// hysteresis: a node becomes busy at busyUtilisation and stays busy until it falls below freeUtilisation.
+// hysteresis: a node becomes busy at BusyUtilisation and stays busy until it falls below freeUtilisation.
 func Busy(l view.Load, before bool) bool {
 	use := Utilisation(l)
-	return use >= busyUtilisation || before && use > freeUtilisation
+	return use >= BusyUtilisation || before && use > freeUtilisation
 }
 
 // Gateways sorts a room's serving nodes in one region, with the preferred gateway first. The first reachable node acts

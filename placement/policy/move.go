@@ -136,7 +136,7 @@ func (m *Mover) offer(v view.Snapshot, to view.Node, candidates []Meeting, strea
 func fits(l view.Load, cores, bitsOut float64) bool {
 	l.CPU += cores / l.Cores
 	l.BitsOut += bitsOut
-	return Utilisation(l) < fullUtilisation
+	return Utilisation(l) < FullUtilisation
 }
 
 // attracts reports whether placement will send a room's clients from v.Self to a node, once that node serves the room.

@@ -6,7 +6,7 @@
 // draining or have left get no participants.
 //
 // Mover decides which meetings leave a node that keeps shedding video. Reachability and Detour keep clients away
-// from nodes whose media ports they cannot reach.
+// from nodes whose media ports they cannot reach. SpreadVoters chooses the Raft voters.
 package policy
 
 import (
