@@ -30,12 +30,6 @@ const (
 	speechLevel, silenceLevel = 25, 127
 )
 
-// bitrates are the bitrates of the simulcast encodings in bits per second, lowest first.
-var bitrates = [...]int{150_000, 500_000, 1_500_000}
-
-// pageBitrates are those of the built-in page in VP9 (node/web/page/client/codecs.js). Plan.PageRates selects them.
-var pageBitrates = [...]int{120_000, 337_500, 935_000}
-
 var encodingNames = [...]string{"q", "h", "f"}
 
 // source is a camera, screen share or microphone. Its media clock keeps running while the participant is disconnected.
@@ -51,7 +45,7 @@ type source struct {
 	audio       *clip.Sound
 	video       []*clip.Video // by simulcast encoding
 	svc         *clip.SVC     // replaces video for VP9
-	rates       [len(bitrates)]int
+	rates       [len(clip.Bitrates)]int
 	sizes       []int                  // mean frame size in bytes, by encoding
 	muted       atomic.Bool            // follows the script
 	toggled     chan<- struct{}        // signalled when muted changes
@@ -108,16 +102,16 @@ func (s *source) loadVideo(track uint32, region uint8, p *Plan) (err error) {
 		s.svc, err = clip.NewSVC(track, region)
 		return err
 	}
-	s.rates = bitrates
+	s.rates = clip.Bitrates
 	if p.PageRates {
-		s.rates = pageBitrates
+		s.rates = clip.PageBitrates
 	}
-	encodings := len(bitrates)
+	encodings := len(clip.Bitrates)
 	if p.NoSimulcast {
 		encodings = 1
 	}
 	for i := range encodings {
-		e := i + len(bitrates) - encodings
+		e := i + len(clip.Bitrates) - encodings
 		v, err := clip.NewVideo(p.Codec, uint8(e), track, region)
 		if err != nil {
 			return err
@@ -242,7 +236,7 @@ func (s *source) subscribed(u *livekit.SubscribedQualityUpdate, codec string) {
 	}
 	wanted, streams := uint32(0), len(o.tracks) // SVC is one stream, and livekit-client does not pause individual layers
 	for _, q := range u.SubscribedCodecs[i].Qualities {
-		if e := int(q.Quality) - (len(bitrates) - streams); q.Enabled && e < streams {
+		if e := int(q.Quality) - (len(clip.Bitrates) - streams); q.Enabled && e < streams {
 			wanted |= 1 << max(e, 0)
 		}
 	}

@@ -26,6 +26,12 @@ var data embed.FS
 // fit in one packet.
 var Sizes = [...][2]int{{320, 180}, {640, 360}, {960, 540}}
 
+// Bitrates are the bitrates of the simulcast encodings in bits per second, lowest first.
+var Bitrates = [...]int{150_000, 500_000, 1_500_000}
+
+// PageBitrates are those of the built-in page in VP9 (node/web/page/client/codecs.js).
+var PageBitrates = [...]int{120_000, 337_500, 935_000}
+
 // clip is a list of frames. Each frame has one or more parts, and each part starts a new packet.
 type clip [][][]byte
 

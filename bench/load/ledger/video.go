@@ -8,9 +8,6 @@ import (
 	"maille/bench/load/script"
 )
 
-// heightTolerance is how much smaller than its tile a frame may be. It is LiveKit's layerSelectionTolerance.
-const heightTolerance = 0.9
-
 // tile is a video that a subscriber displays.
 type tile struct {
 	script.Tile
@@ -106,7 +103,7 @@ func (l *Ledger) auditTile(s *Subscriber, t *tile, now, elapsed time.Duration) {
 // wantedHeight returns the height of the smallest published layer that fills a tile, or else of the largest.
 func (l *Ledger) wantedHeight(tile script.Size) (height int) {
 	for _, height = range l.options.Heights {
-		if float64(height) >= heightTolerance*float64(tile.Height) {
+		if tile.FilledBy(height) {
 			break
 		}
 	}

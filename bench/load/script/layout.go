@@ -11,6 +11,8 @@ const (
 	windowWidth, windowHeight = 1280, 720
 	// thumbnails is the number of small tiles next to the speaker.
 	thumbnails = 5
+	// heightTolerance is how much smaller than its tile a frame may be. It is LiveKit's layerSelectionTolerance.
+	heightTolerance = 0.9
 )
 
 // Layout is how a participant arranges the videos.
@@ -22,6 +24,9 @@ var Layouts = []string{"speaker", "3x3", "4x4", "5x5", "all", "audio", "none"}
 
 // Size is the displayed size of a video, in pixels. The zero value means hidden.
 type Size struct{ Width, Height uint32 }
+
+// FilledBy reports whether frames of the given height are large enough for a tile of this size.
+func (s Size) FilledBy(height int) bool { return float64(height) >= heightTolerance*float64(s.Height) }
 
 // Size returns the size of the video at an index of the display order. Pages are numbered from 0, and wrap around after
 // the one that holds the last of count videos.
