@@ -88,6 +88,7 @@ func New(cfg Config) *Service {
 	}
 	sources.Rooms = func() metrics.Rooms { return *s.rooms.Load() }
 	sources.Links, sources.Totals, sources.Raft, sources.Gossip = s.links, s.Totals, s.raft, s.gossip
+	sources.Members = s.mesh.Members
 	sources.Refused = func() map[string]uint64 { return s.mesh.Links().Refused() }
 	sources.Unsent = func() map[string]uint64 { return s.mesh.Links().Unsent() }
 	self := s.mesh.Self()

@@ -28,6 +28,7 @@ type Config struct {
 // Metrics is one node's metrics registry. It is safe for concurrent use.
 type Metrics struct {
 	registry *prometheus.Registry
+	exported prometheus.Gatherer
 	joins    *prometheus.CounterVec
 	joinTime prometheus.Histogram
 }
@@ -52,6 +53,10 @@ func New(cfg Config) *Metrics {
 	targetInfo.Set(1)
 	m.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		m.joins, m.joinTime, targetInfo, scrape.Func(cfg.Sources.collect))
+	m.exported = m.registry
+	if cfg.Sources.Members != nil {
+		m.exported = &peerGroups{source: m.registry, members: cfg.Sources.Members}
+	}
 	for _, o := range outcomes {
 		m.joins.WithLabelValues(string(o)) // Prometheus's rate() needs an initial sample of 0
 	}
@@ -93,5 +98,5 @@ func RefusedWith(status int) Outcome {
 }
 
 func (m *Metrics) Handler() http.Handler {
-	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{EnableOpenMetrics: true})
+	return promhttp.HandlerFor(m.exported, promhttp.HandlerOpts{EnableOpenMetrics: true})
 }

@@ -20,6 +20,8 @@ type Sources struct {
 	// Links returns link statistics for every other node in the cluster. The value is nil for a node without a link
 	// session.
 	Links func() map[string]*link.Stats
+	// Members gives the size of the cluster and the regions of the peers. If it is nil, peers are never grouped.
+	Members func() view.Snapshot
 	// Refused counts rejected link connections, by reason.
 	Refused func() map[string]uint64
 	// Unsent counts link packets that the socket rejected, by reason.
