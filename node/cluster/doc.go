@@ -10,8 +10,9 @@
 //
 // A node treats a peer as unresponsive when link probes go unanswered for 275 ms, and a call over TCP for another 100
 // ms plus four round trips. On long links, and after packet loss or CPU starvation, it waits longer, up to the link's
-// timeout. The verdict is revoked if the peer responds before a client resumes. Probes are sent every 50 to 200 ms. The
-// built-in page reads the verdicts at /unresponsive.json.
+// timeout. The verdict is revoked if the peer responds before a client resumes. Probes are sent every 50 to 200 ms, and
+// every second on the idle links of a large cluster (meshidle.go). The built-in page reads the verdicts at
+// /unresponsive.json.
 //
 // A Cluster runs on a Transport. Mesh is the production implementation: it owns gossip, Raft, the links and the gRPC port.
 // Package clustertest provides a fake for tests. State that must survive a node failure belongs in package store.

@@ -24,6 +24,8 @@ type Evidence struct {
 	Quiet bool
 	// Overdue is an earlier warning: a probe's reply is late. Alone, it may be a fault of the link's path.
 	Overdue bool
+	// Unprobed is true if an idle link has carried nothing for a while, which is no evidence either way.
+	Unprobed bool
 	// Hung is true if the peer has not answered over TCP either, although its connections are open.
 	Hung bool
 	// InterruptedAt is when the link last lost its route, or zero.

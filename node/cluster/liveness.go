@@ -87,7 +87,12 @@ func (c *Cluster) unlinked() map[string]bool {
 }
 
 func (c *Cluster) check(node string) {
-	heard, _ := c.askWitnesses(c.ctx, node)
+	var heard bool
+	if c.Health(node).Alive() { // only the silence of all peers ends that
+		heard, _ = c.askWitnesses(c.ctx, node)
+	} else {
+		heard = c.sampleWitnesses(node)
+	}
 	heard = heard || c.Health(node).Linked()
 	c.mu.Lock()
 	since, known := c.downSince[node]

@@ -102,6 +102,7 @@ type Mesh struct {
 	placement     *placement.Service
 	onMembers     []func()
 	stalled       stalledPeers
+	idle          idlePolicy
 	interruptedAt sync.Map // Evidence.InterruptedAt, by peer
 	lastAddrs     sync.Map // the last known address of each Raft server's cluster port, by name
 	admission     admission
@@ -183,7 +184,7 @@ func (m *Mesh) Start(keys GossipKeys) error {
 	links, err := link.Listen(link.Config{
 		Self: c.Name, Conn: socket, TLS: m.cfg.Identity, Handler: linkHandler{m}, Log: m.log, Faults: m.cfg.Faults,
 		ListenAnyPort: func() (net.PacketConn, error) { return m.cfg.Net.ListenPacket("udp", c.BindAddr(0)) },
-		Now:           m.cluster.Now, Rerouted: m.rerouted, Tunnel: m.mux.Serve, Cadence: m.cfg.Cadence,
+		Now:           m.cluster.Now, Rerouted: m.rerouted, Tunnel: m.mux.Serve, Cadence: m.cfg.Cadence, MayIdle: m.idle.mayIdle,
 	})
 	if err != nil {
 		return errors.Join(err, socket.Close())

@@ -51,7 +51,7 @@ func (m *Mesh) Evidence(peer string) Evidence {
 	select {
 	case <-s.Done():
 	default:
-		e.LinkUp, e.Quiet, e.Overdue = true, s.Quiet(), s.Overdue()
+		e.LinkUp, e.Quiet, e.Overdue, e.Unprobed = true, s.Quiet(), s.Overdue(), s.Unprobed()
 	}
 	return e
 }
@@ -101,6 +101,7 @@ func (h linkHandler) Down(s *link.Session, err error) {
 
 func (h linkHandler) Message(s *link.Session, channel string, msg []byte) {
 	if !h.mesh.cluster.Deliver(s.Peer(), channel, msg) {
+		s.MarkInUse() // the peer shares a room with this node, perhaps as its standby
 		h.mesh.Rooms.Message(s, channel, msg)
 	}
 }

@@ -22,13 +22,14 @@ func (m *Mesh) Size() int { return max(len(m.raft.Servers()), len(m.Members().No
 // certificate can open a link before it appears in gossip.
 func (m *Mesh) OtherNodes() []string {
 	var out []string
-	for _, n := range m.Members().Nodes {
+	members := m.Members()
+	for _, n := range members.Nodes {
 		if n.Name != m.self.Name && n.State != view.Left {
 			out = append(out, n.Name)
 		}
 	}
 	for _, peer := range m.Peers() {
-		if !slices.Contains(out, peer) {
+		if n, listed := members.Node(peer); !listed || n.State == view.Left {
 			out = append(out, peer)
 		}
 	}
@@ -60,6 +61,7 @@ func (m *Mesh) membersChanged(v view.Snapshot) {
 		return
 	}
 	m.noteAddrs(v)
+	m.idle.update(m.raft.Servers()) // gossip's own probes cause a call every second
 	for _, fn := range m.onMembers {
 		fn()
 	}

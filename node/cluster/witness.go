@@ -2,8 +2,13 @@ package cluster
 
 import (
 	"context"
+	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	meshpb "maille/proto/mesh"
 	"maille/relay/fault"
@@ -12,6 +17,10 @@ import (
 // hearsMethod asks a peer whether the node named in the request is Responsive. If so, the response contains that
 // node's name.
 const hearsMethod = "HearsNode"
+
+// witnessSampleSize is how many peers are asked whether a node that is Down has returned. Every node repeats that
+// question each second, about each node of a lost region or of a cluster that is starting.
+const witnessSampleSize = 6
 
 // witnessPoll collects the answers of all peers about one node.
 type witnessPoll struct {
@@ -44,13 +53,32 @@ func (c *Cluster) askWitnesses(ctx context.Context, node string) (heard bool, mi
 }
 
 func (c *Cluster) runPoll(p *witnessPoll, node string) {
+	c.ask(p, node, c.witnesses(node))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.polls, node)
+	close(p.done)
+}
+
+// sampleWitnesses reports whether one of a few random peers has recently received data from a node.
+func (c *Cluster) sampleWitnesses(node string) (heard bool) {
+	var p witnessPoll
+	peers := c.witnesses(node)
+	rand.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
+	c.ask(&p, node, peers[:min(len(peers), witnessSampleSize)])
+	return p.heard.Load() > 0
+}
+
+func (c *Cluster) witnesses(node string) []string {
+	return slices.DeleteFunc(slices.Clone(c.Peers()), func(peer string) bool { return peer == node || !c.Health(peer).Responsive() })
+}
+
+// ask adds the answers of peers to p. It takes at most ReachTimeout.
+func (c *Cluster) ask(p *witnessPoll, node string, peers []string) {
 	ctx, cancel := context.WithTimeout(c.ctx, ReachTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
-	for _, peer := range c.Peers() {
-		if peer == node || !c.Health(peer).Responsive() {
-			continue
-		}
+	for _, peer := range peers {
 		fault.Critical(&wg, func() {
 			switch a, err := c.transport.Call(ctx, peer, &meshpb.RoomCall{Method: hearsMethod, Request: []byte(node)}); {
 			case err != nil:
@@ -62,15 +90,15 @@ func (c *Cluster) runPoll(p *witnessPoll, node string) {
 		})
 	}
 	wg.Wait()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	delete(c.polls, node)
-	close(p.done)
 }
 
 func (c *Cluster) answerHears(_ context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
-	if node := string(call.Request); c.Health(node).Responsive() {
-		return &meshpb.RoomAnswer{Node: node}, nil
+	node := string(call.Request)
+	switch h := c.Health(node); {
+	case !h.Responsive():
+		return new(meshpb.RoomAnswer), nil
+	case h.Unprobed: // the caller counts an error as an abstention
+		return nil, status.Errorf(codes.Unavailable, "the link to node %s is idle", node)
 	}
-	return new(meshpb.RoomAnswer), nil
+	return &meshpb.RoomAnswer{Node: node}, nil
 }

@@ -136,6 +136,9 @@ type Config struct {
 	Rerouted func(*Session)
 	// Tunnel takes over a connection that a peer has opened with Session.Tunnel. It may be nil, and must not block.
 	Tunnel func(net.Conn)
+	// MayIdle reports whether the link to a peer may be probed less often while it is not in use (idle.go). It is called
+	// several times a second for each peer, and must not block. If it is nil, no link may.
+	MayIdle func(peer string) bool
 	// Cadence says when to send small video. If it is nil, that is sent immediately.
 	Cadence *relay.Cadence
 	// Faults recovers the panics of sessions and of the Handler. It may be nil.

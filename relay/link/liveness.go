@@ -55,7 +55,12 @@ func (s *Session) Suspect() {
 
 // Quiet reports whether the peer has been silent for longer than random loss can explain. The session stays up until
 // downTimeout expires.
-func (s *Session) Quiet() bool { return relay.Now()-s.liveness.lastReceived.Load() > outageThreshold }
+func (s *Session) Quiet() bool { return relay.Now()-s.liveness.silentSince() > outageThreshold }
+
+// silentSince returns the start of the silence that skipped probes do not explain. It can be in the future.
+func (l *liveness) silentSince() int64 {
+	return max(l.lastReceived.Load(), l.s.idling.excusedUntil.Load())
+}
 
 // GiveUp ends the session with ErrSilent. It is for callers that have other evidence that the peer has failed.
 func (s *Session) GiveUp() { s.fail(ErrSilent) }
@@ -84,32 +89,36 @@ func (l *liveness) checkQUICActivity(now int64) {
 		if l.quicCheckedAt > l.early.probedAt.Load() {
 			l.early.noteReceived(l.quicCheckedAt)
 		}
-		l.noteSilence(l.quicCheckedAt - before)
+		l.noteSilence(before, l.quicCheckedAt)
 	}
 	l.quicReceived, l.quicCheckedAt = received, now
 }
 
 // noteReceived records that a datagram arrived.
 func (l *liveness) noteReceived(now int64) {
-	l.noteSilence(now - l.lastReceived.Swap(now))
+	l.noteSilence(l.lastReceived.Swap(now), now)
 	if l.early.noteReceived(now) {
 		l.s.wake()
 	}
 }
 
-// quietAt returns the time from which a silent peer is probed every quietProbeInterval. A link with streams is always
-// watched, because its nodes share a room and one of them must take over the other's clients. That costs no probes
-// while media flows.
+// watched reports whether a failure must be detected early. That is always so for a link with streams, because its nodes
+// share a room and one of them must take over the other's clients. It costs no probes while media flows.
+func (l *liveness) watched() bool {
+	return l.early.watchers.Load() > 0 || l.s.incoming.count() > 0 || l.s.outgoing.count() > 0
+}
+
+// quietAt returns the time from which a silent peer is probed every quietProbeInterval.
 func (l *liveness) quietAt() int64 {
-	if l.early.watchers.Load() > 0 || l.s.incoming.count() > 0 || l.s.outgoing.count() > 0 {
+	if l.watched() {
 		return l.lastReceived.Load() + int64(quietProbeInterval)
 	}
-	return l.lastReceived.Load() + int64(quietThreshold)
+	return l.silentSince() + int64(quietThreshold)
 }
 
 // noteSilence starts the recovery if the silence that has just ended was an outage.
-func (l *liveness) noteSilence(silence int64) {
-	if silence > outageThreshold {
+func (l *liveness) noteSilence(from, until int64) {
+	if silence := until - max(from, l.s.idling.excusedUntil.Load()); silence > outageThreshold {
 		l.outage.Store(silence)
 		l.s.wake()
 	}

@@ -109,7 +109,7 @@ func (s *Session) tuneRoute(now int64, probing bool) {
 	probedAt := s.liveness.early.probedAt.Load()
 	silent := probedAt != 0 && now-probedAt > s.liveness.smoothedResponse.Load()+lateEcho
 	// If only the direction to the peer has failed, its own probes still arrive.
-	unheard := now-s.lanes.control.echoedAt.Load() > int64(probeInterval)+lateEcho
+	unheard := now-max(s.lanes.control.echoedAt.Load(), s.idling.excusedUntil.Load()) > int64(probeInterval)+lateEcho
 	switch {
 	case silent || unheard:
 		router.Suspect(s.peer)

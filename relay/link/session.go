@@ -36,6 +36,7 @@ type Session struct {
 	handlerUnit *fault.Unit // see callHandler
 
 	liveness liveness
+	idling   idling
 	delay    delay
 	routing  routing
 	clock    peerClock
@@ -72,6 +73,7 @@ func newSession(e *Endpoint, peer string, id uint64, g peerConn, dialer bool) *S
 	s.init()
 	s.queue.cadence = e.cfg.Cadence
 	s.liveness.lastReceived.Store(relay.Now())
+	s.MarkInUse()
 	s.lanes.control, s.lanes.limit = newLane(s, conn), int(min(max(g.lanes, 1), maxLanes))
 	s.sent.StartSmall()
 	return s
@@ -183,7 +185,7 @@ func (s *Session) maintain() {
 		if late > pauseThreshold {
 			s.liveness.ignorePause(late, now)
 		}
-		silent := s.liveness.lastReceived.Load() + int64(downTimeout+probeInterval)
+		silent := s.liveness.silentSince() + int64(downTimeout+probeInterval)
 		if now > silent {
 			s.end(ErrSilent)
 			return
@@ -206,16 +208,10 @@ func (s *Session) maintain() {
 		}
 		if now >= nextProbe {
 			nextProbe = now + int64(probeInterval)
-			lastProbe = now
-			id++
-			s.liveness.probeSentAt[id%uint32(len(s.liveness.probeSentAt))].Store(now)
-			s.sendProbe(id, now)
-			s.delay.measure(s.lanes.control, now) // in the same packet as the probe
-			if id%probesPerStats == 0 {
-				s.sendStats()
-			}
-			if id%probesPerStats == 0 || id <= clockSamples {
-				s.sendTime()
+			if idle := s.idle(now); !s.skipProbe(idle, now) {
+				lastProbe = now
+				id++
+				s.sendRegularProbe(id, idle, now)
 			}
 			s.channels.closeIdle(now)
 			s.measureRates(now)
@@ -235,6 +231,19 @@ func (s *Session) maintain() {
 		wait := max(time.Duration(min(next, silent+1)-now), time.Millisecond)
 		due = now + int64(wait)
 		timer.Reset(wait)
+	}
+}
+
+// sendRegularProbe sends a probe with a new ID, and the measurements that share its packet.
+func (s *Session) sendRegularProbe(id uint32, idle bool, now int64) {
+	s.liveness.probeSentAt[id%uint32(len(s.liveness.probeSentAt))].Store(now)
+	s.sendProbe(id, now)
+	s.delay.measure(s.lanes.control, now)
+	if id%probesPerStats == 0 {
+		s.sendStats()
+	}
+	if id%probesPerStats == 0 || id <= clockSamples || idle {
+		s.sendTime()
 	}
 }
 
