@@ -110,12 +110,16 @@ func (m membership) nextVoter() (membershipChange, bool) {
 		}
 	}
 	for _, s := range m.servers {
-		if !m.staying(m.self) && m.staying(s.Name) && slices.Contains(want, s.Name) {
+		switch {
+		case !m.staying(s.Name) || !slices.Contains(want, s.Name):
+		case !m.staying(m.self):
 			return membershipChange{Log.Transfer, "transfer", s, "the leader is stopping"}, true
+		case !slices.Contains(want, m.self) && regionDistances(m.view).central(m.region(s.Name), true):
+			return membershipChange{Log.Transfer, "transfer", s, "the leader's region is remote"}, true
 		}
 	}
 	if len(surplus) > 0 {
-		return membershipChange{Log.Demote, "demote", surplus[0], "other servers spread the voters better across regions"}, true
+		return membershipChange{Log.Demote, "demote", surplus[0], "other servers spread the voters better, or are more central"}, true
 	}
 	return membershipChange{}, false
 }
@@ -189,8 +193,8 @@ func (m membership) quorumWithout(s consensus.Server) bool {
 }
 
 // wantedVoters returns the desired set of voters: an odd number of servers, at most policy.MaxVoters, spread across the
-// regions. It prefers live servers and, among those, current voters. Missing voters still count toward the size of the
-// set, so that losing a node does not leave the cluster with fewer voters and lower fault tolerance.
+// regions. It prefers live servers, then central regions, and then current voters. Missing voters still count toward
+// the size of the set, so that losing a node does not leave the cluster with fewer voters and lower fault tolerance.
 // Stopped voters count only toward minVoters.
 func (m membership) wantedVoters() []string {
 	voters := countFunc(m.servers, func(s consensus.Server) bool { return s.Voter })
@@ -201,18 +205,17 @@ func (m membership) wantedVoters() []string {
 		candidates       []policy.Candidate
 		missing, stopped []string
 	)
+	distances := regionDistances(m.view)
 	for _, s := range m.servers {
-		n, _ := m.view.Node(s.Name)
 		switch {
 		case !s.Voter && (!m.staying(s.Name) || handover && !m.ready(s)):
 		case m.stopped(s.Name) && voters > 1:
 			stopped = append(stopped, s.Name)
 		case m.running(s.Name) || !changing && m.observed.missingFor(s.Name) < replaceVoterAfter:
-			region := n.Region
-			if region == "" && m.recorded != nil {
-				region = m.recorded.Node(s.Name).GetRegion()
-			}
-			candidates = append(candidates, policy.Candidate{Name: s.Name, Region: region, Votes: s.Voter, Leads: s.Name == m.self})
+			region := m.region(s.Name)
+			candidates = append(candidates, policy.Candidate{
+				Name: s.Name, Region: region, Central: distances.central(region, s.Voter), Votes: s.Voter, Leads: s.Name == m.self,
+			})
 		default:
 			missing = append(missing, s.Name)
 		}
@@ -223,6 +226,15 @@ func (m membership) wantedVoters() []string {
 		size = min(size, minVoters) // a smaller set may still have a majority
 	}
 	return slices.Concat(policy.SpreadVoters(candidates, size), missing, stopped)[:size]
+}
+
+// region returns a node's region, even if gossip has dropped the node.
+func (m membership) region(name string) string {
+	n, _ := m.view.Node(name)
+	if n.Region == "" && m.recorded != nil {
+		return m.recorded.Node(name).GetRegion()
+	}
+	return n.Region
 }
 
 const (

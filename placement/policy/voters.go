@@ -21,14 +21,15 @@ func VoterCount(n int) int {
 // Candidate is a node that may be a voter.
 type Candidate struct {
 	Name, Region string
+	Central      bool // its region is near enough to most nodes for quick elections
 	Votes, Leads bool // its current role
 }
 
-// SpreadVoters selects up to count names, round-robin across the regions. It prefers current voters, then the leader,
-// then the first name, and sorts from in that order.
+// SpreadVoters selects up to count names, round-robin across the regions. It prefers central regions, then current voters,
+// then the leader, then the first name, and sorts from in that order.
 func SpreadVoters(from []Candidate, count int) []string {
 	slices.SortFunc(from, func(a, b Candidate) int {
-		return cmp.Or(trueFirst(a.Votes, b.Votes), trueFirst(a.Leads, b.Leads), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(trueFirst(a.Central, b.Central), trueFirst(a.Votes, b.Votes), trueFirst(a.Leads, b.Leads), cmp.Compare(a.Name, b.Name))
 	})
 	var out []string
 	taken := make([]bool, len(from))
