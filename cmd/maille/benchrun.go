@@ -46,7 +46,7 @@ type benchFlags struct {
 func (f *benchFlags) register(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringVar(&f.wan, "wan", "",
-		"WAN profile between the nodes that a run starts: lan, france, europe, world, distant, bad or awful")
+		"WAN profile between the nodes that a run starts: lan, france, europe, world, distant, bad, awful or national")
 	fs.StringVar(&f.layout, "layout", "", layoutHelp)
 	fs.StringVar(&f.codec, "video-codec", "", "video codec: vp8, vp9 or h264")
 	fs.StringVar(&f.room, "room", "", "room name, or the prefix of several")

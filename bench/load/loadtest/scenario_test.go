@@ -32,7 +32,7 @@ func TestParseAppliesDefaults(t *testing.T) {
 // Each error is a single line that names the file and says what is valid.
 func TestInvalidScenarios(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                       "1 to 10",
+		"":                       "1 to 18",
 		"regions: [":             "a.yaml",
 		"# a\r\npepole: 5\r\n":   "a.yaml:2:",
 		"pepole: 5":              `a.yaml:1: unknown field "pepole"; maille bench sample`,

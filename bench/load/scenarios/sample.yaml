@@ -5,7 +5,7 @@
 # A one-line description, as shown by maille bench list.
 about: twelve participants in two regions, with a node failure
 
-# The emulated network between the regions: lan, france, europe, world, distant, bad or awful. maille bench list shows
+# The emulated network between the regions: lan, france, europe, world, distant, bad, awful or national. maille bench list shows
 # their latency and packet loss.
 wan: france
 

@@ -17,6 +17,8 @@ const (
 	// probes is how many packets Calibrate sends over each path, one every probeInterval.
 	probes        = 500
 	probeInterval = 2 * time.Millisecond
+	// With more than fullRatePaths paths, which six regions have, the interval grows so that the total rate stays the same.
+	fullRatePaths = 30
 	// probeGrace is how long Calibrate waits for the last probes, in addition to the longest path delay.
 	probeGrace = 100 * time.Millisecond
 	// probePort is a UDP port that no node uses.
@@ -78,7 +80,7 @@ func median(d []time.Duration) time.Duration {
 // A probe contains the index of the sender's region and the time since the start, in nanoseconds.
 const probeSize = 1 + 8
 
-// Calibrate measures every path for about a second. Nothing else should run in the regions.
+// Calibrate measures every path for about a second, or for 10 s with 18 regions. Nothing else should run in the regions.
 func (n *Network) Calibrate(ctx context.Context) ([]Measured, error) {
 	conns := make([]net.PacketConn, len(n.regions))
 	defer func() {
@@ -132,7 +134,7 @@ func (n *Network) Calibrate(ctx context.Context) ([]Measured, error) {
 // sendProbes sends probes between all pairs of regions, then sets read deadlines that give the last probes time to
 // arrive.
 func (n *Network) sendProbes(ctx context.Context, conns []net.PacketConn, start time.Time) error {
-	tick := time.NewTicker(probeInterval)
+	tick := time.NewTicker(probeInterval * time.Duration(max(len(conns)*(len(conns)-1), fullRatePaths)) / fullRatePaths)
 	defer tick.Stop()
 	b := make([]byte, probeSize)
 	for range probes {

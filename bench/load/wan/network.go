@@ -10,9 +10,8 @@ import (
 	"maille/bench/load/netpath"
 )
 
-// MaxRegions is the maximum number of regions in a network. Calibrate sends 500 packets per second over each path, so
-// more regions would saturate a core.
-const MaxRegions = 10
+// MaxRegions is the maximum number of regions in a network: those of France. One thread forwards all their packets.
+const MaxRegions = 18
 
 // ErrUnavailable is returned by Open if this machine does not support the emulation. The wrapping error gives the
 // reason and the remedy.

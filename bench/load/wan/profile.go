@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"maille/bench/load/france"
 	"maille/bench/load/netpath"
 )
 
@@ -13,6 +14,8 @@ type Profile struct {
 	Name, About string
 	// delays are the one-way delays between regions 1 and 2, 1 and 3, and 2 and 3. Additional regions reuse them.
 	delays [3]time.Duration
+	// places replaces delays if it is set. Additional regions start again with the first.
+	places []france.Region
 	base   netpath.Path // all other path parameters
 }
 
@@ -50,6 +53,10 @@ var Profiles = []Profile{
 		delays: [3]time.Duration{150000 * us, 150000 * us, 150000 * us},
 		base:   netpath.Path{Jitter: 30000 * us, Loss: 0.2, Burst: 5, Reorder: 0.05, Duplicate: 0.01},
 	},
+	{
+		Name: "national", About: "the 18 regions of France, in the order of the scenario regions-18: 3 to 249 ms RTT",
+		places: france.Regions, base: netpath.Path{Jitter: 500 * us},
+	},
 }
 
 // ProfileNamed returns the profile with the given name. If there is none, the error lists the valid names.
@@ -67,6 +74,10 @@ func ProfileNamed(name string) (Profile, error) {
 // Path returns the path between two regions, given their zero-based indexes.
 func (p Profile) Path(a, b int) netpath.Path {
 	out := p.base
-	out.Delay = p.delays[(a+b-1)%len(p.delays)]
+	if n := len(p.places); n > 0 {
+		out.Delay = france.Delay(p.places[a%n], p.places[b%n])
+	} else {
+		out.Delay = p.delays[(a+b-1)%len(p.delays)]
+	}
 	return out
 }
