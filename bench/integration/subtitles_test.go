@@ -287,6 +287,9 @@ func TestSpeechServerOutages(t *testing.T) {
 			if bob.awaitNotice(state); !slices.Contains(c.problemKinds("lyon"), "subtitles_"+state) {
 				t.Errorf("%s: the status lists %v", state, c.Status("lyon").Problems)
 			}
+			if n := c.Metrics("paris")[`maille_transcribe_impaired_rooms{state="`+state+`"}`]; n != 1 {
+				t.Errorf("%s: paris counts %v such rooms", state, n)
+			}
 		}
 		impaired("down")
 		time.Sleep(10 * time.Second)

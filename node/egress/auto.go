@@ -237,7 +237,13 @@ func (a *autoStarter) startWithRetry(info *livekit.EgressInfo) error {
 		if status.Code(err) == codes.AlreadyExists {
 			return nil
 		}
-		if status.Code(err) != codes.Unavailable || !pause.For(ctx, autoStartRetryInterval) {
+		if status.Code(err) != codes.Unavailable {
+			return err
+		}
+		if !pause.For(ctx, autoStartRetryInterval) {
+			if a.watching.Err() == nil {
+				a.counters.countStart(err)
+			}
 			return err
 		}
 	}

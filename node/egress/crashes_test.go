@@ -115,6 +115,7 @@ func TestFileIsNotBuiltForever(t *testing.T) {
 		if got.Status != livekit.EgressStatus_EGRESS_FAILED || !strings.Contains(got.Error, "4 nodes died") || len(files) > 0 || len(chunks) == 0 {
 			m.t.Errorf("%v, with the objects %v %v", got, files, chunks)
 		}
+		m.wantEnded(endedFailed)
 	}, "brest", "caen", "dijon", "lyon", "paris")
 }
 

@@ -103,6 +103,9 @@ func (d *dispatcher) start(ctx context.Context, info *livekit.EgressInfo, id str
 	if failed == nil {
 		failed = status.Errorf(codes.Unavailable, "no node currently serves room %q; retry", info.RoomName)
 	}
+	if id == "" || status.Code(failed) != codes.Unavailable { // otherwise startWithRetry counts its last attempt
+		d.counters.countStart(failed)
+	}
 	return nil, failed
 }
 

@@ -142,6 +142,9 @@ func TestPanicFailsOneRecording(t *testing.T) {
 				if got := m.get("paris", sibling); got.Status != livekit.EgressStatus_EGRESS_COMPLETE || got.FileResults[0].Duration < int64(11*time.Second) {
 					m.t.Errorf("the other recording: %v", got)
 				}
+				if tc.name == "job" {
+					m.wantEnded(endedComplete, endedIncomplete)
+				}
 			}, "lyon", "paris")
 		})
 	}

@@ -65,6 +65,9 @@ func TestStorageOutageAtEnd(t *testing.T) {
 			if got := list(); got.Status != livekit.EgressStatus_EGRESS_ENDING || !strings.Contains(got.Error, "waiting for storage") {
 				t.Errorf("without the store: %s, %q", got.Status, got.Error)
 			}
+			if st := a.service.Stats(); st.Delayed != 1 || st.Active != 1 {
+				t.Errorf("without the store: %+v", st)
+			}
 			a.close()
 			a = a.m.start(a.Name, a.dir)
 		}
@@ -76,6 +79,9 @@ func TestStorageOutageAtEnd(t *testing.T) {
 		}
 		if f := got.FileResults[0]; f.Filename != "ann/audio.ogg" || time.Duration(f.Duration) < 19*time.Second {
 			t.Errorf("file: %v", f)
+		}
+		if st := a.service.Stats(); st.Delayed != 0 || st.Active != 0 {
+			t.Errorf("in the end: %+v", st)
 		}
 		a.m.complete(info.EgressId, 20*time.Second)
 		objects, err := bucket.ListBucket("meetings", &gofakes3.Prefix{}, gofakes3.ListBucketPage{})

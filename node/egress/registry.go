@@ -49,6 +49,9 @@ func (r *registry) emitAs(event, variant string, rec *meshpb.Recording, info *li
 	files := r.results(rec, info)
 	info = redact.ExceptWebhooks(info) // package webhook redacts these in the body
 	files.show(rec, info)
+	if event == "egress_ended" && variant == "" {
+		r.counters.endings[endingOf(info)].Add(1)
+	}
 	state := info.Status.String() + variant
 	if ended(info) && rec.Term > 0 { // or a backend would drop it as a duplicate of another node's, earlier result
 		state += fmt.Sprint(" ", rec.Term, " ", rec.Node)

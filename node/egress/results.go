@@ -157,6 +157,9 @@ func describeMissing(gaps timeline.Spans) string {
 	return text
 }
 
+// lostBeforeStored is the error of a recording that is aborted although it had media.
+const lostBeforeStored = "its node failed before it had stored any media"
+
 // show adds the files, and what they lack, to a copy of a recording's info. The stored info must not have them: every
 // release takes its last file for the current one, and compares its details.
 func (r results) show(rec *meshpb.Recording, info *livekit.EgressInfo) {
@@ -197,7 +200,7 @@ func (r results) show(rec *meshpb.Recording, info *livekit.EgressInfo) {
 	unbuilt := func(f *livekit.FileInfo) bool { return f.EndedAt == 0 }
 	allEmpty := len(r) == 0 && len(info.FileResults) > 0 && !slices.ContainsFunc(info.FileResults, unbuilt)
 	if allEmpty && info.Status == livekit.EgressStatus_EGRESS_COMPLETE { // it ended before its first part turned out empty
-		info.Status, info.Error = livekit.EgressStatus_EGRESS_ABORTED, "its node failed before it had stored any media"
+		info.Status, info.Error = livekit.EgressStatus_EGRESS_ABORTED, lostBeforeStored
 		info.FileResults = info.FileResults[:1]
 	}
 	if len(gaps) > 0 {

@@ -83,6 +83,12 @@ func (r *runner) job(id string) *job {
 	return r.jobs[id]
 }
 
+func (r *runner) count() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.jobs)
+}
+
 // onCommand applies the latest command to a recording that runs on this node.
 func (r *runner) onCommand(id string) {
 	j, o := r.job(id), r.registry.lastCommand(id)

@@ -25,6 +25,7 @@ type env struct {
 	unit *fault.Unit
 
 	undeleted undeleted
+	counters  counters
 
 	ctx    context.Context // canceled when Close abandons unfinished work
 	cancel context.CancelFunc
@@ -88,7 +89,7 @@ func New(d feature.Deps, blobs *blob.Service, archive Archive) (*Service, error)
 	d.Events.Subscribe(func(e *livekit.WebhookEvent) { _ = s.unit.Do(func() { s.autoStarter.onEvent(e) }) })
 	d.Problems(s.lister.problems)
 	d.Problems(s.undeleted.problems)
-	d.Metrics(storage.NewMetrics(w.dir))
+	d.Metrics(NewMetrics(s.Stats), storage.NewMetrics(w.dir))
 	return s, nil
 }
 

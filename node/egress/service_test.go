@@ -108,6 +108,7 @@ func TestNothingToRecord(t *testing.T) {
 		if info := a.service.List(&livekit.ListEgressRequest{EgressId: id}).Items[0]; info.Status != livekit.EgressStatus_EGRESS_ABORTED || info.Error == "" {
 			t.Errorf("in the end: %v", info)
 		}
+		a.m.wantEnded(endedEmpty)
 	})
 }
 

@@ -53,7 +53,7 @@ func (o occupancy) admit(limit int, waits bool) error {
 	case o.waiting >= limit-limit/4, o.otherTrunks && o.waitingOfTrunk >= limit-limit/2:
 		return errors.New("too many callers are waiting at the PIN prompt; see capacity.calls")
 	case o.waitingOfNumber >= max(limit/4, minNumberCalls):
-		return errors.New("too many calls from one number are waiting at the PIN prompt; see capacity.calls")
+		return errNumberLimit
 	}
 	return nil
 }
@@ -67,7 +67,10 @@ type arrival struct {
 	transferred bool
 }
 
-var errNotAccepting = errors.New("the node is starting, draining or shutting down")
+var (
+	errNotAccepting = errors.New("the node is starting, draining or shutting down")
+	errNumberLimit  = errors.New("too many calls from one number are waiting at the PIN prompt; see capacity.calls")
+)
 
 // accepting reports whether the node has room for another call.
 func (s *Service) accepting() bool {

@@ -55,6 +55,7 @@ func TestCallsShareTheLimit(t *testing.T) {
 				if a, b := p.fill("1"), p.fill("2"); a != tt.a || b != tt.b {
 					t.Errorf("the trunks got %d and %d calls, want %d and %d", a, b, tt.a, tt.b)
 				}
+				n.wantFailures(noCapacity, 2)
 			})
 		})
 	}
@@ -63,10 +64,12 @@ func TestCallsShareTheLimit(t *testing.T) {
 func TestOneNumberCannotFillThePINPrompt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
-		p := f.newPhone(f.start("paris", withPorts), 0, 0)
+		n := f.start("paris", withPorts)
+		p := f.newPhone(n, 0, 0)
 		if got := p.fill("1"); got != 16 {
 			t.Errorf("one number got %d calls", got)
 		}
+		n.wantFailures(noCapacity, 0)
 		if p.from = "+33602"; p.dial(pcmu, "") != sip.StatusOK {
 			t.Errorf("another number: %s", p.last)
 		}
@@ -94,6 +97,7 @@ func TestOverloadRefusesOnlyNewCalls(t *testing.T) {
 		if e["code"] != "unavailable" || !strings.Contains(fmt.Sprint(e["msg"]), "overloaded") {
 			t.Errorf("an outbound call: %v", e)
 		}
+		n.wantFailures(noCapacity, 2)
 
 		check(t, n.tickets.Put(caller{trunk: "lab", ticket: "T"}.ticketID(false), direct("SDR_1", "standup", "")))
 		if p.parameters = ";ticket=T"; p.dial(pcmu, "") != sip.StatusOK || !n.lastJoin().who.Returning {

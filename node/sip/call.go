@@ -56,9 +56,10 @@ type call struct {
 	peers   []netip.Addr // the addresses from which the dialog accepts requests
 
 	// These fields are safe for any goroutine.
-	waiting  atomic.Bool // the caller needs a PIN and has not joined a meeting yet
-	redeemed atomic.Bool // another node transferred the caller to this one
-	needsBYE atomic.Bool // the call was answered, and neither side has sent BYE
+	waiting     atomic.Bool // the caller needs a PIN and has not joined a meeting yet
+	redeemed    atomic.Bool // another node transferred the caller to this one
+	joinCounted atomic.Bool // a failed join has been counted
+	needsBYE    atomic.Bool // the call was answered, and neither side has sent BYE
 
 	menu              menu
 	prompter          prompter

@@ -42,6 +42,7 @@ func (c *call) invite(ctx context.Context) invitation {
 	e := exchange{
 		hops: c.out.to.hops, auth: c.credentials(),
 		onProvisional: func(from hop, res *sip.Response) {
+			c.out.progressed.Store(true)
 			if res.StatusCode >= sip.StatusRinging {
 				select {
 				case i.rings <- struct{}{}:
@@ -69,6 +70,10 @@ func (c *call) invite(ctx context.Context) invitation {
 func (c *call) handshake(ctx context.Context, e exchange) (map[string]string, error) {
 	o := c.out
 	a, timer, err := c.sendInvite(ctx, e)
+	// A phone that rings for too long, and a call that this side cancels, also cause an error.
+	if err == nil && blamesTrunk(a.res) || err != nil && !o.progressed.Load() && c.ctx.Err() == nil {
+		c.service.failures.add(trunkFailed)
+	}
 	switch {
 	case errors.Is(err, errNoResponse) || err != nil && ctx.Err() != nil:
 		return nil, status.Errorf(codes.Canceled, "the trunk at %s did not respond", o.trunk.Address)

@@ -141,8 +141,13 @@ func (n *testNode) AddCaller(_ context.Context, name string, c *livekit.RoomConf
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.rooms, n.joins = append(n.rooms, name), append(n.joins, join{c, who})
-	if name == "panic" {
+	switch name {
+	case "panic":
 		panic("a bug in AddCaller")
+	case "unavailable":
+		return nil, status.Error(codes.Unavailable, "no quorum")
+	case "full":
+		return nil, status.Error(codes.ResourceExhausted, "the room is full")
 	}
 	return nil, errFakeRoom
 }

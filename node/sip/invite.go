@@ -78,6 +78,7 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 	if err := v.answer(a, t, policy, encrypted, req, tx); err != nil {
 		s.deps.Log.Info("call refused", "trunk", t.SipTrunkId, "err", err)
 		if errors.Is(err, errUnavailable) {
+			s.failures.countRefusal(err)
 			v.refuseBusy(req, tx)
 			return
 		}

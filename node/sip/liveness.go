@@ -34,6 +34,7 @@ type liveness struct {
 	heldAt    int64 // when the call was last seen on hold
 	probedAt  int64
 	pingedAt  int64
+	silent    bool // the call has been counted as one without audio
 }
 
 // checkLiveness ends a call whose remote party is gone, and sends the requests that keep the session alive.
@@ -41,6 +42,10 @@ func (c *call) checkLiveness(now int64) {
 	l, lastPacketAt := &c.liveness, c.media.lastPacketAt.Load()
 	if !c.media.expectsAudio() {
 		l.heldAt = now
+	}
+	if !l.silent && lastPacketAt <= l.startedAt && now-max(lastPacketAt, l.heldAt) > int64(firstPacketTimeout) {
+		l.silent = true
+		c.service.failures.add(noAudio)
 	}
 	if timeout := c.mediaTimeout(); timeout > 0 {
 		if lastPacketAt <= l.startedAt {

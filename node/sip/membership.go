@@ -105,6 +105,7 @@ func (c *call) enterRoom(v *membership) {
 	}
 	c.start(func() {
 		c.joinErr = next.join()
+		c.countJoinError(c.joinErr)
 		if c.joinErr != nil && c.joinErr != errOnHold {
 			c.log.Warn("caller failed to join the room", "room", next.room, "err", c.joinErr)
 		}

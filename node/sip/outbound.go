@@ -8,6 +8,7 @@ import (
 	"fmt"
 	mathrand "math/rand/v2"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -32,6 +33,7 @@ type outgoing struct {
 	to         route
 	callID     string        // SIP Call-ID
 	tag        string        // local tag
+	progressed atomic.Bool   // the trunk has sent a provisional response
 	inviteDone chan struct{} // closed when the INVITE is answered or canceled
 }
 
@@ -83,6 +85,7 @@ func (s *Service) placeCall(ctx context.Context, _ cluster.Scope, q *livekit.Cre
 	}
 	a := arrival{caller: caller{trunk: q.SipTrunkId}}
 	if err := s.admit(a); err != nil {
+		s.failures.countRefusal(err)
 		return nil, refusedError(err)
 	}
 	t, err := s.outboundTrunk(ctx, nil, q) // forwardCall has checked the key's scope
@@ -95,6 +98,7 @@ func (s *Service) placeCall(ctx context.Context, _ cluster.Scope, q *livekit.Cre
 		return nil, err
 	}
 	if err := s.add(c, a); err != nil {
+		s.failures.countRefusal(err)
 		c.discard()
 		return nil, refusedError(err)
 	}
@@ -105,6 +109,7 @@ func (s *Service) placeCall(ctx context.Context, _ cluster.Scope, q *livekit.Cre
 		err = errPanicked
 	}
 	if err != nil {
+		c.countJoinError(err)
 		c.close()
 		s.remove(c)
 		return nil, err
@@ -170,6 +175,7 @@ func (s *Service) newOutgoing(ctx context.Context, q *livekit.CreateSIPParticipa
 	}
 	to, err := s.route(ctx, t)
 	if err != nil {
+		s.failures.add(trunkFailed)
 		return nil, err
 	}
 	s.mu.Lock()
@@ -193,6 +199,7 @@ func (s *Service) newOutgoing(ctx context.Context, q *livekit.CreateSIPParticipa
 		SipTrunkId: t.SipTrunkId, Name: t.Name, MaxCallDuration: q.MaxCallDuration, AttributesToHeaders: t.AttributesToHeaders,
 	}}, server.dialogs[to.transport], o.ringing())
 	if err != nil {
+		s.failures.add(noCapacity)
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
 	c.out, c.media.check = o, s.deps.Destinations.Check

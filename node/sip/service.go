@@ -44,6 +44,7 @@ type Service struct {
 	hookLimiter   *hookLimiter
 	callLimit     int
 	counts        counts
+	failures      failures
 	dialed        dialed
 	lines         []*registeredLine
 

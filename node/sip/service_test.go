@@ -148,10 +148,11 @@ func TestRefusals(t *testing.T) {
 		payloadType int
 		status      int
 		outcome     string
+		failures    uint64
 	}{
-		"no free media port": {"10000-10001", false, pcmu, sip.StatusServiceUnavailable, "busy"},
-		"shutting down":      {"10000-10003", true, pcmu, sip.StatusServiceUnavailable, "busy"},
-		"no common codec":    {"10000-10003", false, gsm, sip.StatusNotAcceptableHere, "malformed"},
+		"no free media port": {"10000-10001", false, pcmu, sip.StatusServiceUnavailable, "busy", 1},
+		"shutting down":      {"10000-10003", true, pcmu, sip.StatusServiceUnavailable, "busy", 0},
+		"no common codec":    {"10000-10003", false, gsm, sip.StatusNotAcceptableHere, "malformed", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -171,6 +172,7 @@ func TestRefusals(t *testing.T) {
 				if got := n.Stats().Outcomes; code != tt.status || got[tt.outcome] != 1 || got["busy"]+got["malformed"] != 1 {
 					t.Errorf("status %d and outcomes %v, want %d and %s", code, got, tt.status, tt.outcome)
 				}
+				n.wantFailures(noCapacity, tt.failures)
 			})
 		})
 	}

@@ -43,6 +43,8 @@ type Stats struct {
 	Calls int // number of active calls
 	// Outcomes counts calls and PIN entries by result.
 	Outcomes map[string]uint64
+	// Failures counts the calls that have failed for a cause that an operator has to fix.
+	Failures [numFailures]uint64
 	// Lines holds the state of the trunks that need REGISTER, by name.
 	Lines map[string]register.Status
 }
@@ -57,6 +59,9 @@ func (s *Service) Stats() Stats {
 	}
 	for i, name := range outcomeLabels {
 		out.Outcomes[name] = s.counts[i].Load()
+	}
+	for i := range out.Failures {
+		out.Failures[i] = s.failures[i].Load()
 	}
 	return out
 }

@@ -1,6 +1,11 @@
 package subtitles
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"maille/node/telemetry/scrape"
+	transcribepb "maille/proto/transcribe"
+)
 
 // Values of the result label of an utterance.
 const (
@@ -54,5 +59,28 @@ func (m *Metrics) Describe(out chan<- *prometheus.Desc) { prometheus.DescribeByC
 func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	for _, c := range []prometheus.Collector{m.rooms, m.utterances, m.audio, m.previews, m.failures, m.droppedPackets, m.latency} {
 		c.Collect(out)
+	}
+}
+
+// Impaired counts the rooms of a node whose participants are told that subtitles are slow or down.
+type Impaired struct{ Slow, Down int }
+
+func (s *Service) impaired() (out Impaired) {
+	for _, n := range s.allSessions() {
+		switch state, _ := n.ownState(); state {
+		case transcribepb.Health_SLOW:
+			out.Slow++
+		case transcribepb.Health_DOWN:
+			out.Down++
+		}
+	}
+	return out
+}
+
+// NewHealthMetrics returns the Prometheus collector for the impaired rooms.
+func NewHealthMetrics(impaired func() Impaired) scrape.Func {
+	return func(r scrape.Emitter) {
+		rooms := impaired()
+		r.Gauges("transcribe_impaired_rooms", map[string]int{stateSlow: rooms.Slow, stateDown: rooms.Down}, "Rooms for which this node's speech server is slow or down.", "state")
 	}
 }

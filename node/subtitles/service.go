@@ -103,7 +103,7 @@ func New(d feature.Deps, p Parts) (*Service, error) {
 	s.agent = p.Agents.Reserve(s.cfg.Agent(), s.check)
 	s.health = store.NewTable[*transcribepb.Health](d.Store, healthKind, nil)
 	s.viewed = store.NewTable[*timestamppb.Timestamp](d.Store, viewedKind, nil)
-	d.Metrics(s.metrics)
+	d.Metrics(s.metrics, NewHealthMetrics(s.impaired))
 	d.Problems(s.problems)
 	return s, nil
 }

@@ -83,7 +83,10 @@ func (r relays) allocate(o turn.AllocateListenerConfig) (net.PacketConn, net.Add
 		paths: make(map[netip.AddrPort]*path), channels: make(map[uint16]*path),
 	}
 	a.usedAt.Store(now())
-	if !s.quota.take(a) {
+	if ok, full := s.quota.take(a); full {
+		s.count.fail()
+		return nil, nil, errRefused
+	} else if !ok {
 		s.count.refuse(capacity)
 		return nil, nil, errRefused
 	}
@@ -145,7 +148,7 @@ func (a *allocation) open(ipv6 bool) *path {
 	p := new(path)
 	local := a.client.port.server.cfg.Media.OpenPath(a.client.remote, ipv6, func(b []byte) { a.toClient(p, b) })
 	if local == nil {
-		a.client.port.server.count.refuse(capacity)
+		a.client.port.server.count.fail()
 		return nil
 	}
 	p.destination, p.source = local, local.Addr()

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"time"
 
 	"maille/node/feature"
 	"maille/node/https"
@@ -31,7 +32,10 @@ func Open(d feature.Deps, engine *rtc.Engine, secure *https.Service, siblings *S
 		if err != nil {
 			return nil, fmt.Errorf("turn.cert and turn.key: %w; set them to the PEM files of a certificate and its private key, or set turn.tls_port to 0", err)
 		}
-		cfg.Certificate = c.Get
+		cfg.Certificate, cfg.Expiry = c.Get, func() time.Time {
+			current, _ := c.Get(nil) // unlike Current, it notices a renewal while no client connects
+			return current.Leaf.NotAfter
+		}
 	}
 	var (
 		opened []net.Listener

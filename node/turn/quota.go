@@ -57,20 +57,22 @@ func (q *quota) check(username string) (replaced *allocation, ok bool) {
 	return replaced, replaced != nil
 }
 
-// take counts an allocation. It returns false if a limit has been reached.
-func (q *quota) take(a *allocation) bool {
+func allocationLimit() int { return machinesize.Scale(maxAllocations) }
+
+// take counts an allocation. ok is false if a limit has been reached, and full is true if that is the node's.
+func (q *quota) take(a *allocation) (ok, full bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	participant := participantOf(a.username)
-	if q.total >= machinesize.Scale(maxAllocations) || len(q.byParticipant[participant]) >= maxPerParticipant {
-		return false
+	if full = q.total >= allocationLimit(); full || len(q.byParticipant[participant]) >= maxPerParticipant {
+		return false, full
 	}
 	if q.byParticipant == nil {
 		q.byParticipant = make(map[string][]*allocation)
 	}
 	q.total++
 	q.byParticipant[participant] = append(q.byParticipant[participant], a)
-	return true
+	return true, false
 }
 
 func (q *quota) release(a *allocation) {

@@ -26,14 +26,22 @@ func (r remotePort) Close()                 { _ = r.conn.Close() }
 // openRemote opens a path to a sibling's media address. It returns nil if too many are open. The caller holds a.mu.
 func (a *allocation) openRemote(at netip.AddrPort) *path {
 	s := a.client.port.server
+	if len(a.paths) >= maxPaths {
+		s.count.refuse(capacity)
+		return nil
+	}
 	var conn net.Conn
 	err := errRefused
-	if s.remotePaths.Add(1) <= maxRemotePaths && len(a.paths) < maxPaths {
+	if s.remotePaths.Add(1) <= maxRemotePaths {
 		conn, err = s.cfg.Net.DialContext(context.Background(), "udp", at.String()) // does not block for an IP address
 	}
 	if err != nil {
 		s.remotePaths.Add(-1)
-		s.count.refuse(capacity)
+		if errors.Is(err, syscall.ENETUNREACH) { // clients try all of a node's addresses, also of a family that this one lacks
+			s.count.refuse(capacity)
+		} else {
+			s.count.fail()
+		}
 		return nil
 	}
 	p := &path{destination: remotePort{conn}}

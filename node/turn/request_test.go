@@ -237,6 +237,9 @@ func TestAllocationsAreBounded(t *testing.T) {
 		if code := last.allocate(); code != 0 {
 			t.Errorf("a released allocation still counts: error %d", code)
 		}
+		if n := w.server.Stats().Failures; n != 0 {
+			t.Errorf("a participant's quota counts as %d failures of the node", n)
+		}
 		w.server.quota.mu.Lock()
 		w.server.quota.total += maxAllocations
 		w.server.quota.mu.Unlock()
@@ -244,6 +247,9 @@ func TestAllocationsAreBounded(t *testing.T) {
 		defer eve.conn.Close()
 		if code := eve.allocate(); code != 508 {
 			t.Errorf("beyond all allocations: error %d, want 508", code)
+		}
+		if n := w.server.Stats().Failures; n != 1 {
+			t.Errorf("beyond all allocations: %d failures", n)
 		}
 		w.server.quota.mu.Lock()
 		w.server.quota.total -= maxAllocations

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"maille/mesh"
 	"maille/node/https/certificate"
@@ -40,6 +41,8 @@ type Config struct {
 	Handshakes rejection.Handshakes
 	// Certificate returns the TLS certificate. If it is nil, a load balancer has already terminated TLS.
 	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
+	// Expiry returns when that certificate expires. It may be nil.
+	Expiry func() time.Time
 	// Password returns the password for a username, or "" if there is none, and whether it has expired. See
 	// auth.Verifier.RelayPassword.
 	Password func(username string) (password string, expired bool)
@@ -75,7 +78,7 @@ func New(cfg Config) (*Server, error) {
 		cfg.Siblings = func() []netip.AddrPort { return nil }
 	}
 	s := &Server{cfg: cfg, handshakes: cfg.Handshakes}
-	s.requests.Rate, s.requests.Burst, s.requests.MaxKeys = allocationRate, allocationBurst, machinesize.Scale(maxAllocations)
+	s.requests.Rate, s.requests.Burst, s.requests.MaxKeys = allocationRate, allocationBurst, allocationLimit()
 	if s.handshakes == nil {
 		s.handshakes = rejection.NewHandshakes()
 	}

@@ -1,6 +1,9 @@
 package turn
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+	"time"
+)
 
 // Transport names.
 const (
@@ -17,6 +20,12 @@ type Stats struct {
 	In, Out uint64
 	// Refused counts rejections by reason.
 	Refused map[string]uint64
+	// Failures counts the rejections that are due to a limit or an error of this node, and not to the client's own quota.
+	Failures uint64
+	// Limit is the maximum number of allocations.
+	Limit int
+	// CertificateExpiry is zero unless the TLS certificate comes from turn.cert.
+	CertificateExpiry time.Time
 }
 
 // reason is why a client's request or datagram was rejected or dropped.
@@ -35,15 +44,26 @@ const (
 var reasons = [numReasons]string{"credential", "capacity", "peer", "rate", "backlog", "malformed"}
 
 type counters struct {
-	in, out atomic.Uint64
-	refused [numReasons]atomic.Uint64
+	in, out  atomic.Uint64
+	refused  [numReasons]atomic.Uint64
+	failures atomic.Uint64
 }
 
 func (c *counters) refuse(why reason) { c.refused[why].Add(1) }
 
+// fail counts a rejection for which the client is not responsible.
+func (c *counters) fail() {
+	c.refuse(capacity)
+	c.failures.Add(1)
+}
+
 // Stats returns the counters. It never blocks on a client.
 func (s *Server) Stats() Stats {
 	out := Stats{Allocations: make(map[string]int), Refused: make(map[string]uint64), In: s.count.in.Load(), Out: s.count.out.Load()}
+	out.Failures, out.Limit = s.count.failures.Load(), allocationLimit()
+	if s.cfg.Expiry != nil {
+		out.CertificateExpiry = s.cfg.Expiry()
+	}
 	for _, p := range s.ports {
 		out.Allocations[p.name] += int(p.allocations.Load())
 	}

@@ -137,10 +137,13 @@ func TestEventsExpire(t *testing.T) {
 		n.event(event("old", "EV_1"))
 		time.Sleep(retryWindow / 2)
 		n.event(event("new", "EV_2"))
+		if age := n.Stats().Oldest; age != retryWindow/2 {
+			t.Errorf("the oldest event has waited for %v", age)
+		}
 		time.Sleep(retryWindow/2 + time.Minute)
 		b := w.backend("meet", nil)
 		time.Sleep(2 * retryBackoff.Max)
-		if got := b.events(); !slices.Equal(got, []string{"new EV_2"}) || n.Stats().Dropped[expired] != 1 {
+		if got := b.events(); !slices.Equal(got, []string{"new EV_2"}) || n.Stats().Dropped[expired] != 1 || n.Stats().Oldest != 0 {
 			t.Errorf("%q, %+v", got, n.Stats())
 		}
 	})

@@ -83,6 +83,16 @@ func newScheduler(targets []string) *scheduler {
 	return p
 }
 
+// oldest returns the age of the oldest event in the active queues, or 0.
+func (p *scheduler) oldest(now time.Time) (age time.Duration) {
+	for _, q := range p.queues {
+		if q.active && len(q.waiting) > 0 {
+			age = max(age, now.Sub(q.waiting[0].at()))
+		}
+	}
+	return age
+}
+
 // serves reports whether this node knows the URL of an event's target.
 func (p *scheduler) serves(e *Event) bool { return e.Url != "" || p.targets[e.Target] != nil }
 

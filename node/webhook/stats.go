@@ -34,7 +34,9 @@ func (s *Service) drop(reason string, err error) {
 // Stats counts deliveries. An event for two targets counts twice.
 type Stats struct {
 	// Waiting is the number of pending deliveries for which this node is the sender.
-	Waiting            int
+	Waiting int
+	// Oldest is the age of the oldest of them, or 0.
+	Oldest             time.Duration
 	Delivered, Retried uint64
 	Dropped            map[string]uint64 // by reason
 }
@@ -42,7 +44,9 @@ type Stats struct {
 // Stats returns the counters.
 func (s *Service) Stats() Stats {
 	out := s.counters.read()
-	out.Waiting = s.waiting()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	out.Waiting, out.Oldest = s.outbox.waiting, s.outbox.oldest(time.Now())
 	return out
 }
 
