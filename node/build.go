@@ -40,6 +40,7 @@ import (
 	"maille/node/rooms"
 	"maille/node/rooms/lifecycle"
 	"maille/node/rtc"
+	"maille/node/scalein"
 	"maille/node/signal"
 	"maille/node/sip"
 	"maille/node/standalone"
@@ -71,7 +72,8 @@ func (b *builder) build() (*Node, error) {
 		return nil, err
 	}
 
-	b.keep(standalone.New(b.deps, b.mesh))
+	b.scaleIn = scalein.New(b.deps, scalein.Config{Elastic: b.opts.Identity.Self().Credential != "", Voter: b.mesh.IsVoter})
+	b.keep(b.scaleIn, standalone.New(b.deps, b.mesh))
 	auditLog := add(b, audit.New)
 	b.history = add(b, sessions.New)
 	add(b, quality.New)
@@ -144,6 +146,7 @@ type builder struct {
 	meetings    *meet.Service
 	files       *files.Service
 	blobs       *blob.Service
+	scaleIn     *scalein.Service
 
 	api *api.Handler // set by buildFrontend
 
@@ -337,7 +340,7 @@ func (b *builder) buildFrontend(
 	auditLog *audit.Service, agents *agent.Service, admit whip.AdmitFunc,
 ) (n *Node, err error) {
 	o, d := b.opts, b.deps
-	n = &Node{mesh: b.mesh, rooms: b.rooms, reloads: newReloader(d, o.LoadConfig, b.reconfigure, o.LogLevel)}
+	n = &Node{mesh: b.mesh, rooms: b.rooms, scaleIn: b.scaleIn, reloads: newReloader(d, o.LoadConfig, b.reconfigure, o.LogLevel)}
 
 	moves := rebalance.New(d, b.mesh, b.rooms.All)
 	b.keep(moves)
@@ -361,7 +364,7 @@ func (b *builder) buildFrontend(
 		Config: d.Config, Identity: o.Identity, Operator: o.Operator, Net: o.Net, Mesh: b.mesh, Store: d.Store, Keyring: b.keyring, Rooms: b.rooms,
 		Telemetry: n.telemetry, Drain: n.drain, Problems: b.problems, MeetingPage: demoPageURL(o), Log: d.Log, LogLevel: o.LogLevel,
 		Audit: auditLog.Operated, Reload: n.Reload, History: b.history, Meetings: b.meetings, ExplainRegion: regions.Explain, Faults: d.Faults, Overload: d.Overload,
-		Blobs: b.blobs, HelpDesk: b.meetings.HelpDesk(), CutOff: links.CutOff,
+		Blobs: b.blobs, HelpDesk: b.meetings.HelpDesk(), CutOff: links.CutOff, ScaleIn: b.scaleIn,
 	})
 	b.keep(n.telemetry, n.drain, n.admin)
 

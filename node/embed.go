@@ -37,7 +37,10 @@ func (n *Node) Drain(ctx context.Context) {
 }
 
 // Undrain makes the node accept new clients again. If it fails, call it again.
-func (n *Node) Undrain(ctx context.Context) error { return n.drain.Undo(ctx) }
+func (n *Node) Undrain(ctx context.Context) error {
+	n.scaleIn.SetDrained(false)
+	return n.drain.Undo(ctx)
+}
 
 // WaitMembers waits until gossip reports at least want nodes. Like all Wait methods, it returns a description of the
 // current state, even if ctx is done first.

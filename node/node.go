@@ -19,6 +19,7 @@ import (
 	"maille/node/config"
 	"maille/node/join"
 	"maille/node/rooms"
+	"maille/node/scalein"
 	"maille/node/telemetry"
 	"maille/node/util/version"
 	"maille/relay/fault"
@@ -85,6 +86,7 @@ type Node struct {
 	joins     *join.Service
 	telemetry *telemetry.Service
 	drain     *admin.Drain
+	scaleIn   *scalein.Service
 	admin     *admin.Service
 	api       *api.Handler
 	reloads   *reloader
@@ -137,6 +139,7 @@ func (n *Node) Run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil
 		}
+		n.scaleIn.SetFailed()
 		return err
 	}
 }

@@ -23,6 +23,7 @@ func (s *Service) Drain(ctx context.Context, req *adminpb.DrainRequest) (*adminp
 		})
 	}
 	out := &adminpb.DrainResponse{Node: s.self}
+	s.cfg.ScaleIn.SetDrained(!req.Undrain)
 	if req.Undrain {
 		if err := s.cfg.Drain.Undo(ctx); err != nil {
 			return nil, status.Errorf(codes.FailedPrecondition, "the cluster did not commit that %s is serving: %v; retry when it has a leader", s.self, err)
@@ -47,11 +48,18 @@ func (s *Service) Remove(ctx context.Context, req *adminpb.RemoveRequest) (*admi
 	}
 	record := s.mesh.State().Node(req.Node)
 	if record == nil {
+		if region, stopped := s.cfg.ScaleIn.Region(req.Node); stopped {
+			return new(adminpb.RemoveResponse), s.cfg.ScaleIn.Removed(req.Node, region)
+		}
 		return nil, status.Errorf(codes.NotFound, "no node named %q", req.Node)
 	}
-	return new(adminpb.RemoveResponse), s.submit(ctx, &meshpb.Command{Body: &meshpb.Command_SetNode{SetNode: &meshpb.SetNode{
+	err := s.submit(ctx, &meshpb.Command{Body: &meshpb.Command_SetNode{SetNode: &meshpb.SetNode{
 		Node: record.Name, Incarnation: record.Incarnation, Region: record.Region, State: meshpb.NodeState_NODE_STATE_LEFT,
 	}}})
+	if err != nil {
+		return nil, err
+	}
+	return new(adminpb.RemoveResponse), s.cfg.ScaleIn.Removed(record.Name, record.Region)
 }
 
 // CloseRoom closes a room on all nodes.

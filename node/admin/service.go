@@ -17,6 +17,7 @@ import (
 	"maille/node/config"
 	"maille/node/limits/overload"
 	"maille/node/rooms"
+	"maille/node/scalein"
 	"maille/node/store"
 	"maille/node/telemetry"
 	"maille/placement"
@@ -41,6 +42,7 @@ type Config struct {
 	Rooms     *rooms.Service
 	Telemetry *telemetry.Service
 	Drain     *Drain
+	ScaleIn   *scalein.Service
 	History   History
 	Meetings  Meetings
 	HelpDesk  HelpDesk

@@ -1,12 +1,10 @@
 package telemetry
 
 import (
-	"slices"
 	"time"
 
 	"maille/node/room"
 	"maille/node/telemetry/metrics"
-	"maille/placement/consensus"
 	"maille/relay"
 	"maille/relay/link"
 	"maille/relay/track"
@@ -176,11 +174,19 @@ func (s *Service) raft() metrics.Raft {
 	r := s.mesh.Raft()
 	return metrics.Raft{
 		Leader: r.IsLeader(), Quorum: r.Quorum(), Leaderless: r.Leaderless(), Changes: s.leaderChanges.Load(), Applied: r.Applied(),
-		Failed: r.Failed() != nil,
-		Voter: slices.ContainsFunc(r.Servers(), func(server consensus.Server) bool {
-			return server.Name == r.Name() && server.Incarnation == r.Incarnation() && server.Voter
-		}),
+		Failed: r.Failed() != nil, Voter: s.mesh.IsVoter(),
 	}
+}
+
+func (s *Service) openRooms() metrics.OpenRooms {
+	st := s.mesh.State()
+	out := metrics.OpenRooms{Cluster: st.NumRooms()}
+	for r := range st.Rooms() {
+		if len(r.Serving[s.cfg.Config.Region].GetNodes()) > 0 {
+			out.Region++
+		}
+	}
+	return out
 }
 
 func (s *Service) gossip() metrics.Gossip {

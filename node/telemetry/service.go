@@ -87,6 +87,7 @@ func New(cfg Config) *Service {
 		}
 	}
 	sources.Rooms = func() metrics.Rooms { return *s.rooms.Load() }
+	sources.OpenRooms = s.openRooms
 	sources.Links, sources.Totals, sources.Raft, sources.Gossip = s.links, s.Totals, s.raft, s.gossip
 	sources.Members = s.mesh.Members
 	sources.Refused = func() map[string]uint64 { return s.mesh.Links().Refused() }

@@ -19,6 +19,9 @@ func (r emitter) gaugesByKind(name string, k Kinds, help string, labels ...strin
 func (c Sources) collect(out scrape.Emitter) {
 	r := emitter{out}
 	r.rooms(c.Rooms())
+	open := c.OpenRooms()
+	r.Gauge("rooms_in_cluster", float64(open.Cluster), "Open rooms in the cluster, each counted once, excluding provisional ones. Every node reports the same number.")
+	r.Gauge("rooms_in_region", float64(open.Region), "Open rooms that are served in this node's region, each counted once. Every node of the region reports the same number.")
 	r.Gauge("signal_sessions", float64(c.Sessions()), "Open signalling connections.")
 	r.Counters("client_refused_total", c.Guards(), "Rejected client packets, messages and requests, and nodes found in rooms that they may not serve, by reason.", "reason")
 	r.Counters("client_unsent_total", c.ClientUnsent(), "Packets to clients that the kernel rejected or that overflowed an ICE-TCP connection, by reason; not_together counts batches that had to be sent without GSO.", "reason")

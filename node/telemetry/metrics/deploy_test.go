@@ -18,7 +18,7 @@ import (
 // registered maps every metric name that a query may use to its labels.
 func registered(t *testing.T) map[string]map[string]bool {
 	t.Helper()
-	m := start(mesh(2))
+	m := start(everyLabelValue(t))
 	m.Join(Joined, time.Second)
 	m.registry.MustRegister(report.LiveMetrics(func() map[string]report.Live { return map[string]report.Live{"": {}} }))
 	families, err := m.registry.Gather()
@@ -73,7 +73,9 @@ func check(t *testing.T, where, query string, known map[string]map[string]bool) 
 	var labels []string
 	for _, g := range grouping.FindAllStringSubmatch(q, -1) {
 		for label := range strings.SplitSeq(g[2], ",") {
-			labels = append(labels, strings.TrimSpace(label))
+			if label = strings.TrimSpace(label); label != "" {
+				labels = append(labels, label)
+			}
 		}
 	}
 	q = grouping.ReplaceAllString(q, "")
@@ -105,12 +107,13 @@ type dashboard struct {
 	Panels []struct {
 		ID      int
 		Title   string
+		Type    string
 		GridPos struct{ X, Y, W, H int }
 		Targets []struct{ Expr string }
 	}
 }
 
-var labelValues = regexp.MustCompile(`^label_values\((\w+), (\w+)\)$`)
+var labelValues = regexp.MustCompile(`^label_values\(((\w+)(?:\{.*\})?), (\w+)\)$`)
 
 func TestDashboards(t *testing.T) {
 	known := registered(t)
@@ -132,14 +135,15 @@ func TestDashboards(t *testing.T) {
 				continue
 			}
 			m := labelValues.FindStringSubmatch(v.Query)
-			if m == nil || !known[m[1]][m[2]] {
-				t.Errorf("variable %s: %s", v.Name, v.Query)
+			if m == nil || !known[m[2]][m[3]] {
+				t.Fatalf("variable %s: %s", v.Name, v.Query)
 			}
+			check(t, v.Name, m[1], known)
 		}
 		ids := make(map[int]bool)
 		cells := make(map[[2]int]string)
 		for _, p := range d.Panels {
-			if ids[p.ID] || len(p.Targets) == 0 {
+			if ids[p.ID] || (len(p.Targets) == 0) != (p.Type == "row") {
 				t.Errorf("panel %q: id %d taken, or no query", p.Title, p.ID)
 			}
 			ids[p.ID] = true
@@ -153,6 +157,10 @@ func TestDashboards(t *testing.T) {
 			}
 			for _, target := range p.Targets {
 				check(t, p.Title, target.Expr, known)
+				filtered := strings.Contains(target.Expr, "$instance") || strings.Contains(target.Expr, "$region")
+				if !filtered && !strings.Contains(p.Title, "cluster") {
+					t.Errorf("panel %q ignores the region filter, and its title does not say that it shows the whole cluster", p.Title)
+				}
 			}
 		}
 	}
@@ -168,8 +176,8 @@ func TestAlerts(t *testing.T) {
 		Groups []struct {
 			Name  string
 			Rules []struct {
-				Alert, Expr, For    string
-				Labels, Annotations map[string]string
+				Alert, Record, Expr, For string
+				Labels, Annotations      map[string]string
 			}
 		}
 	}
@@ -179,6 +187,14 @@ func TestAlerts(t *testing.T) {
 	n := 0
 	for _, g := range rules.Groups {
 		for _, r := range g.Rules {
+			if r.Record != "" {
+				check(t, r.Record, r.Expr, known)
+				known[r.Record] = make(map[string]bool)
+				for label := range strings.SplitSeq(grouping.FindStringSubmatch(r.Expr)[2], ",") { // of the outermost aggregation
+					known[r.Record][strings.TrimSpace(label)] = true
+				}
+				continue
+			}
 			n++
 			check(t, r.Alert, r.Expr, known)
 			if r.Labels["severity"] == "" || r.Annotations["summary"] == "" || r.Annotations["description"] == "" {

@@ -59,8 +59,9 @@ func mesh(peers int) sample {
 			}
 			return r
 		},
-		Guards: func() map[string]uint64 { return map[string]uint64{"packet": 6} },
-		Links:  func() map[string]*link.Stats { return links }, Refused: func() map[string]uint64 { return map[string]uint64{"name": 4} },
+		OpenRooms: returning(OpenRooms{Cluster: 3000, Region: 2000}),
+		Guards:    func() map[string]uint64 { return map[string]uint64{"packet": 6} },
+		Links:     func() map[string]*link.Stats { return links }, Refused: func() map[string]uint64 { return map[string]uint64{"name": 4} },
 		ClientUnsent:    func() map[string]uint64 { return map[string]uint64{"forbidden": 4} },
 		ClientFallbacks: func() map[string]error { return map[string]error{"gso": nil, "steering": errors.ErrUnsupported} },
 		Unsent:          func() map[string]uint64 { return map[string]uint64{"unreachable": 6} }, Totals: func() map[Key]Counts { return totals },
@@ -82,7 +83,7 @@ func mesh(peers int) sample {
 	}
 	return sample{
 		Sources:  core,
-		turn:     turn.Stats{Allocations: map[string]int{"tls": 7}, In: 8, Out: 9, Refused: map[string]uint64{"rate": 10}},
+		turn:     turn.Stats{Allocations: map[string]int{"tls": 7}, In: 8, Out: 9, CertificateExpiry: time.Unix(1<<31, 0), Refused: map[string]uint64{"rate": 10}},
 		phone:    sip.Stats{Calls: 2, Outcomes: map[string]uint64{"joined": 3}},
 		webhooks: webhook.Stats{Waiting: 3, Delivered: 4, Retried: 5, Dropped: map[string]uint64{"full": 1, "too_large": 2, "refused": 3, "expired": 4}},
 	}
@@ -187,8 +188,8 @@ func TestCardinality(t *testing.T) {
 		"region": 1, "node": 1, "service_name": 1, "service_version": 1,
 		"domain": 2, "peer": 255, "kind": 2, "resource": 2, "work": 3, "unit": 12, "feature": 2,
 		"direction": 2, "of": 2, "origin": 2, "where": 6,
-		"event": 7 + 3 + 6 + 6, "result": 6, "reason": int(relay.NumDrops) + 4 + 8 + 5,
-		"outcome": len(outcomes) + 2 + 3 + 2, "state": 3, "transport": 3, "table": 2, "action": 2, "cause": 2 + 6,
+		"event": 7 + 3 + 6 + 6, "result": 6 + 5, "reason": int(relay.NumDrops) + 4 + 8 + 5,
+		"outcome": len(outcomes) + 2 + 3 + 2, "state": 3 + 2, "transport": 3, "table": 2, "action": 2, "cause": 2 + 6 + 4 + 4,
 		"quality": 3, "transfer": 3, "dtls_version": 2, "key_exchange": 4,
 	}
 	series := func(peers int) int {
@@ -227,7 +228,7 @@ func TestCardinality(t *testing.T) {
 	if per := (all - two) / 253; per > 45 {
 		t.Errorf("%d series for each peer", per)
 	}
-	if base := two - 2*45; base > 219 {
+	if base := two - 2*45; base > 243 {
 		t.Errorf("%d series without any peer", base)
 	}
 }

@@ -89,7 +89,7 @@ var sections = []struct {
 }{
 	{"Node", "", []string{
 		"target_", "load_", "utilisation_", "media_shard_", "media_loops", "overload_",
-		"packet_wait_", "shed_", "encoders", "panics_", "clock_",
+		"packet_wait_", "shed_", "encoders", "panics_", "clock_", "node_",
 	}},
 	{"Rooms and signalling", "", []string{"rooms_", "participants_", "tracks_", "subscriptions_", "signal_", "placement_"}},
 	{"Clients and media", "[Limits](limits.md) lists what a node rejects.", []string{"client_", "packets_", "session_"}},
@@ -209,6 +209,7 @@ func everyLabelValue(t *testing.T) sample {
 		gossip.Members[state.String()] = 1
 	}
 	relayed := new(turn.Server).Stats()
+	relayed.CertificateExpiry = s.turn.CertificateExpiry
 	relayed.Allocations = map[string]int{turn.UDP: 1, turn.TCP: 1, turn.TLS: 1}
 
 	s.Totals, s.Gossip, s.turn = returning(totals), returning(gossip), relayed

@@ -16,7 +16,8 @@ type Sources struct {
 	// Features holds the collectors that features register themselves. New adds the remaining metrics to it.
 	Features *prometheus.Registry
 
-	Rooms func() Rooms
+	Rooms     func() Rooms
+	OpenRooms func() OpenRooms
 	// Links returns link statistics for every other node in the cluster. The value is nil for a node without a link
 	// session.
 	Links func() map[string]*link.Stats
@@ -69,6 +70,9 @@ type Rooms struct {
 	// Paths summarises the downlink bandwidth estimates of this node's clients.
 	Paths Paths
 }
+
+// OpenRooms counts the rooms in the Raft state: all of them, and those that a node of this node's region serves.
+type OpenRooms struct{ Cluster, Region int }
 
 // Paths summarises bandwidth estimates.
 type Paths struct {
