@@ -10,10 +10,11 @@ func TestAlertRules(t *testing.T) {
 	if err != nil {
 		t.Skip("promtool is not installed")
 	}
-	const tests = "testdata/alerts_test.yaml"
 	read(t, "alerts.yaml") // the test cache tracks only the files that this process opens
-	read(t, tests)
-	if out, err := exec.CommandContext(t.Context(), promtool, "test", "rules", tests).CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, out)
+	for _, tests := range []string{"testdata/alerts_test.yaml", "testdata/alerts_scalein_test.yaml", "testdata/alerts_features_test.yaml"} {
+		read(t, tests)
+		if out, err := exec.CommandContext(t.Context(), promtool, "test", "rules", tests).CombinedOutput(); err != nil {
+			t.Errorf("%s: %v\n%s", tests, err, out)
+		}
 	}
 }
