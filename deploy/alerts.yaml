@@ -8,9 +8,9 @@ groups:
       - record: instance:maille_node_stopped:timestamp_seconds
         expr: >-
           max by (job, instance, cause) (
-            max by (job, instance, peer) (label_replace(last_over_time(target_info{job="maille"}[1d]), "peer", "$1", "node", "(.*)"))
-            * on (job, peer) group_left (cause)
-            topk by (job, peer) (1, last_over_time(maille_node_stopped_timestamp_seconds[10m]))
+            max by (job, instance, node) (last_over_time(target_info{job="maille"}[1d]))
+            * on (job, node) group_left (cause)
+            topk by (job, node) (1, last_over_time(maille_node_stopped_timestamp_seconds[10m]))
           )
           > on (job, instance) group_left () max by (job, instance) (last_over_time(process_start_time_seconds{job="maille"}[1d]))
 

@@ -10,7 +10,7 @@ import (
 	adminpb "maille/proto/admin"
 )
 
-var stoppedSeries = regexp.MustCompile(`^maille_node_stopped_timestamp_seconds{cause="(\w+)",peer="(.+)"}$`)
+var stoppedSeries = regexp.MustCompile(`^maille_node_stopped_timestamp_seconds{cause="(\w+)",node="(.+)"}$`)
 
 // wantStops checks the causes, by node, that the running nodes export.
 func (c *Cluster) wantStops(when string, want map[string]string) {

@@ -10,37 +10,37 @@ tests:
       - {series: 'target_info{job="maille", instance="drained", node="drained"}', values: 1+0x10 stale}
       - {series: 'maille_raft_quorum{job="maille", instance="drained"}', values: 1+0x10 stale}
       - {series: 'process_start_time_seconds{job="maille", instance="drained"}', values: 0+0x10 stale}
-      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", peer="drained", cause="drained"}', values: _x11 630+0x80}
+      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", node="drained", cause="drained"}', values: _x11 630+0x80}
       # Drained, and its machine was deleted.
       - {series: 'up{job="maille", instance="drained-off"}', values: 1+0x10}
       - {series: 'target_info{job="maille", instance="drained-off", node="drained-off"}', values: 1+0x10}
       - {series: 'maille_raft_quorum{job="maille", instance="drained-off"}', values: 1+0x10}
       - {series: 'process_start_time_seconds{job="maille", instance="drained-off"}', values: 0+0x10}
-      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", peer="drained-off", cause="drained"}', values: _x11 630+0x80}
+      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", node="drained-off", cause="drained"}', values: _x11 630+0x80}
       # A pod that the autoscaler has ended. Its node has another name.
       - {series: 'up{job="maille", instance="pod"}', values: 1+0x10 0 0 0 stale}
       - {series: 'target_info{job="maille", instance="pod", node="pod-abcdef"}', values: 1+0x10 stale}
       - {series: 'maille_raft_quorum{job="maille", instance="pod"}', values: 1+0x10 stale}
       - {series: 'process_start_time_seconds{job="maille", instance="pod"}', values: 0+0x10 stale}
-      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", peer="pod-abcdef", cause="elastic"}', values: _x11 630+0x80}
+      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", node="pod-abcdef", cause="elastic"}', values: _x11 630+0x80}
       # A machine that the autoscaler has ended.
       - {series: 'up{job="maille", instance="machine"}', values: 1+0x10}
       - {series: 'target_info{job="maille", instance="machine", node="machine"}', values: 1+0x10}
       - {series: 'maille_raft_quorum{job="maille", instance="machine"}', values: 1+0x10}
       - {series: 'process_start_time_seconds{job="maille", instance="machine"}', values: 0+0x10}
-      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", peer="machine", cause="elastic"}', values: _x11 630+0x80}
+      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", node="machine", cause="elastic"}', values: _x11 630+0x80}
       # Stopped with SIGTERM, and removed from the targets.
       - {series: 'up{job="maille", instance="stopped"}', values: 1+0x10 0 0 0 stale}
       - {series: 'target_info{job="maille", instance="stopped", node="stopped"}', values: 1+0x10 stale}
       - {series: 'maille_raft_quorum{job="maille", instance="stopped"}', values: 1+0x10 stale}
       - {series: 'process_start_time_seconds{job="maille", instance="stopped"}', values: 0+0x10 stale}
-      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", peer="stopped", cause="stopped"}', values: _x11 630+0x80}
+      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", node="stopped", cause="stopped"}', values: _x11 630+0x80}
       # Killed, and removed at once.
       - {series: 'up{job="maille", instance="removed"}', values: 1+0x10 0+0x80}
       - {series: 'target_info{job="maille", instance="removed", node="removed"}', values: 1+0x10 stale}
       - {series: 'maille_raft_quorum{job="maille", instance="removed"}', values: 1+0x10 stale}
       - {series: 'process_start_time_seconds{job="maille", instance="removed"}', values: 0+0x10 stale}
-      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", peer="removed", cause="removed"}', values: _x11 630+0x80}
+      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", node="removed", cause="removed"}', values: _x11 630+0x80}
       # The last scrape of a node can show the effects of its shutdown.
       - {series: 'maille_link_up{job="maille", instance="machine", peer="pod"}', values: 1+0x9 0}
       - {series: 'maille_shed_level{job="maille", instance="machine"}', values: 0+0x8 7 7}
@@ -82,29 +82,29 @@ tests:
       - {series: 'target_info{job="maille", instance="restart", node="restart"}', values: 1+0x10 stale}
       - {series: 'maille_raft_quorum{job="maille", instance="restart"}', values: 1+0x10 stale}
       - {series: 'process_start_time_seconds{job="maille", instance="restart"}', values: 0+0x10 stale}
-      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", peer="restart", cause="stopped"}', values: _x11 630+0x80}
+      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", node="restart", cause="stopped"}', values: _x11 630+0x80}
       - {series: 'up{job="maille", instance="restart-pod"}', values: 1+0x10 0+0x80}
       - {series: 'target_info{job="maille", instance="restart-pod", node="restart-pod"}', values: 1+0x10 stale}
       - {series: 'maille_raft_quorum{job="maille", instance="restart-pod"}', values: 1+0x10 stale}
       - {series: 'process_start_time_seconds{job="maille", instance="restart-pod"}', values: 0+0x10 stale}
-      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", peer="restart-pod", cause="elastic"}', values: _x11 630+0x80}
+      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", node="restart-pod", cause="elastic"}', values: _x11 630+0x80}
       - {series: 'up{job="maille", instance="reboot"}', values: 1+0x10}
       - {series: 'target_info{job="maille", instance="reboot", node="reboot"}', values: 1+0x10}
       - {series: 'maille_raft_quorum{job="maille", instance="reboot"}', values: 1+0x10}
       - {series: 'process_start_time_seconds{job="maille", instance="reboot"}', values: 0+0x10}
-      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", peer="reboot", cause="stopped"}', values: _x11 630+0x80}
+      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", node="reboot", cause="stopped"}', values: _x11 630+0x80}
       # A crash, until an operator removes the node after 30 minutes.
       - {series: 'up{job="maille", instance="given-up"}', values: 1+0x10 0+0x80}
       - {series: 'target_info{job="maille", instance="given-up", node="given-up"}', values: 1+0x10 stale}
       - {series: 'maille_raft_quorum{job="maille", instance="given-up"}', values: 1+0x10 stale}
       - {series: 'process_start_time_seconds{job="maille", instance="given-up"}', values: 0+0x10 stale}
-      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", peer="given-up", cause="removed"}', values: _x30 1790+0x80}
+      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", node="given-up", cause="removed"}', values: _x30 1790+0x80}
       # A pod was scaled in at 2m, and a new node with the same pod name has started at 5m and then crashed.
       - {series: 'up{job="maille", instance="reused"}', values: 1 1 stale _ _ 1+0x5 0+0x80}
       - {series: 'target_info{job="maille", instance="reused", node="reused-old"}', values: 1 1 stale}
       - {series: 'target_info{job="maille", instance="reused", node="reused-new"}', values: _x5 1+0x5 stale}
       - {series: 'process_start_time_seconds{job="maille", instance="reused"}', values: 0 0 stale _ _ 290+0x5 stale}
-      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", peer="reused-old", cause="drained"}', values: _x2 100+0x80}
+      - {series: 'maille_node_stopped_timestamp_seconds{job="maille", instance="voter", node="reused-old", cause="drained"}', values: _x2 100+0x80}
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="MailleNodeDown", alertstate="firing"})
         eval_time: 13m

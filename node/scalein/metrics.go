@@ -28,7 +28,7 @@ func NewMetrics(stops func() []Stop) scrape.Func {
 	return func(r scrape.Emitter) {
 		for _, stop := range stops() {
 			cause := strings.ToLower(stop.Value.Cause.String())
-			r.Gauge("node_stopped_timestamp_seconds", float64(stop.Value.AtMs)/1000, help, "peer", stop.ID, "cause", cause)
+			r.Gauge("node_stopped_timestamp_seconds", float64(stop.Value.AtMs)/1000, help, "node", stop.ID, "cause", cause)
 		}
 	}
 }

@@ -185,7 +185,7 @@ func TestScrape(t *testing.T) {
 // The number of series depends only on the number of nodes, and no label identifies a participant or a room.
 func TestCardinality(t *testing.T) {
 	allowed := map[string]int{ // maximum number of values per label
-		"region": 1, "node": 1, "service_name": 1, "service_version": 1,
+		"region": 1, "node": 2, "service_name": 1, "service_version": 1,
 		"domain": 2, "peer": 255, "kind": 2, "resource": 2, "work": 3, "unit": 12, "feature": 2,
 		"direction": 2, "of": 2, "origin": 2, "where": 6,
 		"event": 7 + 3 + 6 + 6, "result": 6 + 5, "reason": int(relay.NumDrops) + 4 + 8 + 5,
