@@ -682,5 +682,11 @@ sip:
     # Names or IDs of the trunks whose callers use the hook. Empty means all.
     # trunks: [meeting-rooms]
 
+# A gradual switch from LiveKit. See docs/cutover.md.
+cutover:
+  # Address of a LiveKit deployment that has the same API keys. The node passes all rooms to
+  # it, except those that `maille cutover set` selects. It must not lead back to the nodes.
+  # url: http://livekit.internal:7880
+
 # Minimum log level: debug, info, warn or error.
 log_level: info

@@ -20,6 +20,7 @@ import (
 	"maille/node/blob"
 	"maille/node/clientaddr"
 	"maille/node/cluster"
+	"maille/node/cutover"
 	"maille/node/document"
 	"maille/node/egress"
 	"maille/node/feature"
@@ -90,6 +91,9 @@ func (b *builder) build() (*Node, error) {
 	b.buildSpeech(agents, recorder)
 	phone := add(b, sip.New)
 	streams := add(b, ingress.New)
+	if b.deps.Config.Cutover.URL != "" {
+		b.cutover = add(b, func(d feature.Deps) (*cutover.Service, error) { return cutover.New(d, b.rooms, agents, b.mesh.CatchUp) })
+	}
 	if b.err != nil {
 		return nil, b.err
 	}
@@ -147,6 +151,7 @@ type builder struct {
 	files       *files.Service
 	blobs       *blob.Service
 	scaleIn     *scalein.Service
+	cutover     *cutover.Service // nil without cutover.url
 
 	api *api.Handler // set by buildFrontend
 
@@ -364,7 +369,7 @@ func (b *builder) buildFrontend(
 		Config: d.Config, Identity: o.Identity, Operator: o.Operator, Net: o.Net, Mesh: b.mesh, Store: d.Store, Keyring: b.keyring, Rooms: b.rooms,
 		Telemetry: n.telemetry, Drain: n.drain, Problems: b.problems, MeetingPage: demoPageURL(o), Log: d.Log, LogLevel: o.LogLevel,
 		Audit: auditLog.Operated, Reload: n.Reload, History: b.history, Meetings: b.meetings, ExplainRegion: regions.Explain, Faults: d.Faults, Overload: d.Overload,
-		Blobs: b.blobs, HelpDesk: b.meetings.HelpDesk(), CutOff: links.CutOff, ScaleIn: b.scaleIn,
+		Blobs: b.blobs, HelpDesk: b.meetings.HelpDesk(), CutOff: links.CutOff, ScaleIn: b.scaleIn, Cutover: b.cutover,
 	})
 	b.keep(n.telemetry, n.drain, n.admin)
 
@@ -386,10 +391,10 @@ func (b *builder) buildFrontend(
 	n.api = api.New(api.Config{
 		Verify: d.Verify, Services: b.methods, Node: d.Config, Faults: d.Faults, Log: d.Log,
 		Called: auditLog.Called, Refused: auditLog.CallRefused,
-		Fields: fields, CheckAutoEgress: egress.CheckAuto, CheckRoom: meet.CheckRoomCall,
+		Fields: fields, CheckAutoEgress: egress.CheckAuto, CheckRoom: meet.CheckRoomCall, Router: b.cutover.Router(),
 	})
 	b.api = n.api
-	if n.clients, err = listenClients(d, n.api, b.https); err != nil {
+	if n.clients, err = listenClients(d, n.api, b.https, b.cutover); err != nil {
 		return nil, err
 	}
 	b.keep(n.clients)

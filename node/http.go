@@ -14,6 +14,7 @@ import (
 	"maille/node/api"
 	"maille/node/auth"
 	"maille/node/cluster"
+	"maille/node/cutover"
 	"maille/node/feature"
 	"maille/node/https"
 	"maille/node/limits/intake"
@@ -48,11 +49,15 @@ func listenHTTP(network mesh.Net, addrs []string, server *http.Server) (*httpPor
 }
 
 // listenClients opens the signalling port, which serves the server API and the handlers registered in d.HTTP. The
-// same server handles the HTTP connections of the HTTPS port, unless secure is nil.
-func listenClients(d feature.Deps, serverAPI http.Handler, secure *https.Service) (*httpPort, error) {
+// same server handles the HTTP connections of the HTTPS port, unless secure is nil. front may be nil too.
+func listenClients(d feature.Deps, serverAPI http.Handler, secure *https.Service, front *cutover.Service) (*httpPort, error) {
 	d.HTTP.Handle(api.Prefix, signal.AllowOrigin(serverAPI))
+	var handler http.Handler = d.HTTP
+	if front != nil {
+		handler = front.Handler(handler)
+	}
 	p, err := listenHTTP(d.Net, d.Config.SignalAddrs(), &http.Server{
-		Handler: contain(d.Faults, https.Strict(d.Config.HTTPS, signal.CollapseSlashes(d.HTTP))), MaxHeaderBytes: signal.MaxHeaderBytes,
+		Handler: contain(d.Faults, https.Strict(d.Config.HTTPS, signal.CollapseSlashes(handler))), MaxHeaderBytes: signal.MaxHeaderBytes,
 		ReadHeaderTimeout: signal.HeaderTimeout, ReadTimeout: signal.RequestTimeout, IdleTimeout: signal.IdleTimeout,
 		WriteTimeout: signal.ResponseTimeout, ConnState: https.ConnState,
 	})

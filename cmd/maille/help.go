@@ -16,7 +16,7 @@ func addCommands(root *cobra.Command) {
 		commands []*cobra.Command
 	}{
 		{"Development:", []*cobra.Command{devCommand(), tokenCommand()}},
-		{"Inspect and control a cluster:", []*cobra.Command{statusCommand(), roomCommand(), meetingCommand(), userCommand(), sessionsCommand(), placeCommand(), nodeCommand()}},
+		{"Inspect and control a cluster:", []*cobra.Command{statusCommand(), roomCommand(), meetingCommand(), userCommand(), sessionsCommand(), placeCommand(), nodeCommand(), cutoverCommand()}},
 		{"Set up and secure nodes:", []*cobra.Command{
 			serveCommand(), pageServerCommand(), configCommand(), doctorCommand(), speechCommand(), minutesCommand(),
 			certCommand(), keysCommand(), clusterCommand(), auditCommand(),

@@ -115,6 +115,10 @@ func printHeader(w io.Writer, s *adminpb.StatusResponse) {
 		fmt.Fprintln(w, "NO ONE CAN JOIN: all running nodes are drained")
 	}
 	fmt.Fprintf(w, "as seen by %s   leader %s   quorum %s\n\n", s.Self, leader, quorum)
+	if s.Cutover != nil {
+		printCutoverSummary(w, s.Cutover)
+		fmt.Fprintln(w)
+	}
 }
 
 // printStatus prints every node, problem and room in s, and the links of the reporting node.

@@ -9,8 +9,10 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/audit"
+	"maille/node/cutover"
 	"maille/node/quality/sessions/part"
 	adminpb "maille/proto/admin"
+	cutoverpb "maille/proto/cutover"
 	sessionspb "maille/proto/sessions"
 )
 
@@ -44,6 +46,8 @@ func action(who caller, method string, req, res any, err error) audit.Action {
 	case *adminpb.UserRequest:
 		report, _ := res.(*adminpb.UserReport)
 		a.Participant, a.Target = req.User, cmp.Or(req.To, report.GetUser().GetId())
+	case *cutoverpb.Rule:
+		a.Target = cutover.Describe(req)
 	case *adminpb.DrainRequest:
 		if req.Undrain {
 			a.Method = "Undrain"

@@ -21,7 +21,7 @@ import (
 // is authorized, runs as its own unit, and is written to the audit log.
 
 // queries are the methods that neither change state nor return a secret. They reach the audit log only when refused.
-var queries = []string{"Status", "RoomShow", "Explain", "Keys", "Usage"}
+var queries = []string{"Status", "RoomShow", "Explain", "Keys", "Usage", "CutoverStatus"}
 
 // call runs fn for the caller in ctx. Every method but Status requires a credential. req is used only for the audit log,
 // and may be nil.
@@ -45,6 +45,9 @@ func (s *Service) call(ctx context.Context, method string, req any, fn func() (a
 // ask for entry, and the hash of a setting would let its reader test guesses of a secret offline.
 func restrict(report *adminpb.StatusResponse) {
 	report.Restricted, report.Rooms = true, nil
+	if report.Cutover != nil {
+		report.Cutover.Rule.Rooms = nil
+	}
 	for _, n := range report.Nodes {
 		n.Settings = nil
 	}

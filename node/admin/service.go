@@ -15,6 +15,7 @@ import (
 	"maille/node/blob"
 	"maille/node/cluster"
 	"maille/node/config"
+	"maille/node/cutover"
 	"maille/node/limits/overload"
 	"maille/node/rooms"
 	"maille/node/scalein"
@@ -46,6 +47,8 @@ type Config struct {
 	History   History
 	Meetings  Meetings
 	HelpDesk  HelpDesk
+	// Cutover is nil without cutover.url.
+	Cutover *cutover.Service
 	// Blobs knows what has no copy on another node.
 	Blobs *blob.Service
 	// Problems lists the functions through which features report problems.

@@ -42,6 +42,9 @@ func (s *Service) Status(ctx context.Context, req *adminpb.StatusRequest) (*admi
 	if !out.Quorum && c.leader != "" && s.findsLeader(ctx) {
 		c.leader = "" // an election has ended since localStatus, so this node is not to blame
 	}
+	if s.cfg.Cutover != nil {
+		out.Cutover = s.cfg.Cutover.Summary(ctx)
+	}
 	return c.finish(quotaProblems(s.cfg.Store.Usage())), nil
 }
 

@@ -34,7 +34,13 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		return
 	}
-	err = s.serve(socket{ws}, claims.Key)
+	var c Conn = socket{ws}
+	if s.Share != nil {
+		var stop func()
+		c, stop = s.Share(r, claims, c)
+		defer stop()
+	}
+	err = s.serve(c, claims.Key)
 	s.deps.Log.Debug("agent worker connection closed", "err", err)
 	if why, ok := errors.AsType[refusal](err); ok {
 		ws.Close(closeRefused, why.Error())
@@ -48,7 +54,7 @@ const (
 	closeFailed  = 1011 // internal error
 )
 
-// socket implements conn over a WebSocket.
+// socket implements Conn over a WebSocket.
 type socket struct{ *signal.Socket }
 
 func (s socket) Read(ctx context.Context) (*livekit.WorkerMessage, error) {

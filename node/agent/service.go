@@ -2,11 +2,13 @@ package agent
 
 import (
 	"context"
+	"net/http"
 	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/auth"
 	"maille/node/cluster"
 	"maille/node/feature"
 	"maille/node/store"
@@ -19,6 +21,10 @@ import (
 // Service serves the workers connected to one node, and assigns the jobs of the rooms for which this node is the
 // assigner.
 type Service struct {
+	// Share wraps the connection of each worker, so that another server can use the worker too. stop is called when the
+	// connection has ended. Share can be set until the node starts.
+	Share func(r *http.Request, claims *auth.Claims, c Conn) (shared Conn, stop func())
+
 	meshrpc.UnimplementedAgentsServer
 	deps       feature.Deps
 	serverInfo *livekit.ServerInfo                  // sent to workers

@@ -23,8 +23,8 @@ const (
 	maxJobs    = 1000
 )
 
-// conn is the connection to a worker. Its methods can be called from any goroutine.
-type conn interface {
+// Conn is the connection to a worker. Its methods can be called from any goroutine.
+type Conn interface {
 	// Read returns the next message. It returns an error once the connection is closed.
 	Read(ctx context.Context) (*livekit.WorkerMessage, error)
 	// Write never blocks. A worker that falls too far behind in reading is disconnected.
@@ -35,7 +35,7 @@ type conn interface {
 // worker is a registered agent worker.
 type worker struct {
 	service    *Service
-	conn       conn
+	conn       Conn
 	apiKey     string // API key that signed the worker's token
 	permission *livekit.ParticipantPermission
 	gone       chan struct{} // closed when the worker disconnects
@@ -49,7 +49,7 @@ type worker struct {
 }
 
 // serve serves a worker until it disconnects. A panic closes this connection only.
-func (s *Service) serve(c conn, apiKey string) (err error) {
+func (s *Service) serve(c Conn, apiKey string) (err error) {
 	unit := s.deps.Faults.Unit(fault.AgentJob, func(err error) { c.Close(closeFailed, err.Error()) }, "api_key", apiKey)
 	stop := context.AfterFunc(s.ctx, func() {
 		_ = unit.Do(func() { c.Close(signal.CloseGoingAway, "the node is shutting down") })
@@ -61,7 +61,7 @@ func (s *Service) serve(c conn, apiKey string) (err error) {
 	return err
 }
 
-func (s *Service) converse(c conn, apiKey string) error {
+func (s *Service) converse(c Conn, apiKey string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), registerTimeout)
 	defer cancel()
 	var r *livekit.RegisterWorkerRequest
@@ -97,7 +97,7 @@ type refusal string
 
 func (r refusal) Error() string { return string(r) }
 
-func (s *Service) register(c conn, apiKey string, r *livekit.RegisterWorkerRequest) (*worker, error) {
+func (s *Service) register(c Conn, apiKey string, r *livekit.RegisterWorkerRequest) (*worker, error) {
 	if max(len(r.AgentName), len(r.Deployment), len(r.GetNamespace()), len(r.Version)) > signal.MaxName {
 		return nil, refusal(fmt.Sprintf("agent_name, deployment, namespace and version must be at most %d bytes each", signal.MaxName))
 	}

@@ -27,8 +27,7 @@ type Call struct {
 
 // callAndReport calls the method, and reports the call to Config.Called unless the method is read-only.
 func (x *exchange) callAndReport(ctx context.Context, request proto.Message) (proto.Message, error) {
-	_, verb, _ := strings.Cut(x.report.Method, "/")
-	if x.cfg.Called == nil || strings.HasPrefix(verb, "List") || strings.HasPrefix(verb, "Get") {
+	if x.cfg.Called == nil || ReadOnly(x.report.Method) {
 		return x.method.call(ctx, request)
 	}
 	x.report.Result = internal.name // if the method panics
@@ -39,6 +38,12 @@ func (x *exchange) callAndReport(ctx context.Context, request proto.Message) (pr
 		x.report.Result = codeOf(err).name
 	}
 	return answer, err
+}
+
+// ReadOnly reports whether a method, named "Service/Method", changes nothing.
+func ReadOnly(method string) bool {
+	_, verb, _ := strings.Cut(method, "/")
+	return strings.HasPrefix(verb, "List") || strings.HasPrefix(verb, "Get")
 }
 
 func describeRequest(request proto.Message) (c Call) {

@@ -17,6 +17,8 @@
 // The effect is Participant.expel, in node/room. A host's removal starts in node/meet/controls/removal.go, and reaches
 // step 2 through local.go.
 //
+// During a cutover, a Router comes between steps 1 and 2, and may pass the call to another server (router.go).
+//
 // # Unimplemented fields
 //
 // No field of a request is ignored silently. unimplemented.go lists what nodes do not implement, inspect.go finds that

@@ -86,6 +86,9 @@ var rpcCodes = map[int]twirpCode{
 }
 
 func codeOf(err error) twirpCode {
+	if relayed, ok := errors.AsType[*RelayedError](err); ok {
+		return twirpCode{relayed.Code(), relayed.Status}
+	}
 	switch own, ok := errors.AsType[*handlerError](err); {
 	case ok:
 		return own.code
@@ -119,6 +122,12 @@ func messageOf(err error) string {
 }
 
 func writeError(w http.ResponseWriter, err error) {
+	if relayed, ok := errors.AsType[*RelayedError](err); ok {
+		w.Header().Set("Content-Type", relayed.ContentType)
+		w.WriteHeader(relayed.Status)
+		_, _ = w.Write(relayed.Body)
+		return
+	}
 	meta := make(map[string]string)
 	for _, d := range status.Convert(err).Details() {
 		if info, ok := d.(*errdetails.ErrorInfo); ok {

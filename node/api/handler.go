@@ -67,6 +67,9 @@ type Config struct {
 	CheckAutoEgress func(*livekit.RoomEgress) error
 	// CheckRoom may refuse a call from the network because of a room that it names. It may be nil.
 	CheckRoom func(method, room string) error
+	// Router decides who answers each authorized call from the network, including calls of unknown methods. If it is nil,
+	// this node does.
+	Router Router
 }
 
 // Handler serves the API under Prefix.
@@ -108,12 +111,12 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name := strings.TrimPrefix(r.URL.Path, Prefix+"livekit.")
 	method, ok := h.methods[name]
 	contentType, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
-	switch service, _, _ := strings.Cut(name, "/"); {
-	case refusedServices[service] != "":
-		writeError(w, refuse(twirpCodes[codes.Unimplemented], "%s", refusedServices[service]))
-		return
+	if !ok && h.cfg.Router != nil && routable.MatchString(name) {
+		method, ok = unknownMethod(noMethod(name, r.URL.Path)), true
+	}
+	switch {
 	case !ok:
-		writeError(w, refuse(badRoute, "no method at %.300q", r.URL.Path))
+		writeError(w, noMethod(name, r.URL.Path))
 		return
 	case r.Method != http.MethodPost:
 		writeError(w, refuse(badRoute, "call this method with POST, not %.300q", r.Method))
@@ -141,6 +144,13 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.cfg.Refused(x.report)
 	}
 	writeError(w, err)
+}
+
+func noMethod(name, path string) error {
+	if service, _, _ := strings.Cut(name, "/"); refusedServices[service] != "" {
+		return refuse(twirpCodes[codes.Unimplemented], "%s", refusedServices[service])
+	}
+	return refuse(badRoute, "no method at %.300q", path)
 }
 
 // exchange is the state of one request.
@@ -185,7 +195,17 @@ func (x *exchange) serve() error {
 		return err
 	}
 	defer releaseSlot()
-	response, err := x.execute(ctx, claims, body)
+	request, err := x.admit(claims, body)
+	if err != nil {
+		return err
+	}
+	var response []byte
+	if x.cfg.Router == nil {
+		response, err = x.execute(ctx, request, body)
+	} else {
+		releaseSlot() // a slow server elsewhere must not delay the calls for this node's rooms
+		response, err = x.route(ctx, claims, request, body)
+	}
 	if err != nil {
 		return err
 	}
@@ -227,8 +247,8 @@ func (x *exchange) waitFor(ctx context.Context, p *pool, n int64) (release func(
 	return p.take(ctx, x.shares, n)
 }
 
-// execute decodes and authorizes the request, calls the method, and returns the encoded response.
-func (x *exchange) execute(ctx context.Context, claims *auth.Claims, body []byte) ([]byte, error) {
+// admit decodes and authorizes the request.
+func (x *exchange) admit(claims *auth.Claims, body []byte) (proto.Message, error) {
 	request := x.method.request()
 	if err := decode(x.contentType, body, request); err != nil {
 		return nil, err
@@ -246,6 +266,11 @@ func (x *exchange) execute(ctx context.Context, claims *auth.Claims, body []byte
 			return nil, err
 		}
 	}
+	return request, nil
+}
+
+// execute calls the method, and returns the encoded response.
+func (x *exchange) execute(ctx context.Context, request proto.Message, body []byte) ([]byte, error) {
 	if x.contentType != jsonType {
 		body = nil
 	}

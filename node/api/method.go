@@ -19,6 +19,8 @@ type Method struct {
 	call         func(context.Context, proto.Message) (proto.Message, error)
 	// timeout is the timeout of a method that waits for a phone to be answered. It is 0 for all other methods.
 	timeout time.Duration
+	// unknown is the error of a method that only a Router can answer. It is nil for all other methods.
+	unknown error
 }
 
 // Within marks a method that waits up to d for a phone to be answered.

@@ -67,6 +67,7 @@ type Config struct {
 	Transcribe      Transcribe        `yaml:"transcribe"`
 	SIP             SIP               `yaml:"sip"`
 	Meetings        Meetings          `yaml:"meetings"`
+	Cutover         Cutover           `yaml:"cutover"`
 	LogLevel        string            `yaml:"log_level"`
 
 	// origin maps each setting's key to its source, for error messages: a file and line, or the name of an environment

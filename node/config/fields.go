@@ -54,7 +54,7 @@ func Fields() []Field { return fields }
 var fields = slices.Concat(
 	nodeFields, httpsFields, meshFields, roomFields, audioFields, limitFields, ingressFields, featureFields,
 	auditFields, historyFields, usageFields, recordFields, transcribeFields, meetingsFields, signInFields, brandFields,
-	accessibilityFields, securityTxtFields, sipFields, sipPINHookFields, logFields,
+	accessibilityFields, securityTxtFields, sipFields, sipPINHookFields, cutoverFields, logFields,
 )
 
 // Retired lists the settings without effect that files, variables and flags may still contain. Their values are discarded.
@@ -359,6 +359,7 @@ var sections = map[string]string{
 	"audit":          "Audit log of who did what, with a hash on each line; see maille audit verify.",
 	"history":        "Session history, stored in data_dir. It is personal data.",
 	"usage":          "Labels that divide usage and quality by organisation. Use the same settings on all nodes.",
+	"cutover":        "A gradual switch from LiveKit. See docs/cutover.md.",
 	"sip":            "SIP dial-in. Callers join a meeting with the PIN of its dispatch rule.",
 	"sip.pin_hook":   "A backend that creates the dispatch rule when a caller enters an unknown PIN; see docs/phones.md.",
 	"meetings":       "Built-in meeting service. Use the same settings on all nodes.",

@@ -104,7 +104,7 @@ var sectionTitles = map[string]string{
 	"webhook": "Webhooks", "audit": "Audit log", "history": "Session history", "usage": "Usage labels", "record": "Recording", "sip": "SIP",
 	"destinations": "Destinations", "capacity": "Capacity",
 	"https": "HTTPS", "audio": "Active speakers", "limit": "Limits", "ingress": "Ingress",
-	"transcribe": "Subtitles",
+	"transcribe": "Subtitles", "cutover": "Cutover",
 	"meetings":   "Meeting service", "meetings.oidc": "Sign-in",
 }
 

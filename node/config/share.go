@@ -28,7 +28,7 @@ var meshKeys = []string{
 // identicalKeys lists the settings that must be identical on all nodes.
 var identicalKeys = []string{
 	"keys", "gossip_keys", "room_regions", "webhook.", "scopes", "unscoped_keys", "room.auto_create", "room.enabled_codecs", "room.room_configurations",
-	"record.s3.bucket", "record.s3.prefix", "record.s3.endpoint", "record.s3.encryption",
+	"record.s3.bucket", "record.s3.prefix", "record.s3.endpoint", "record.s3.encryption", "cutover.url",
 }
 
 // containsKey reports whether list contains key or its section.

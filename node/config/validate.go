@@ -48,6 +48,7 @@ func (c Config) Validate() error {
 	v.sip()
 	v.ingress()
 	v.history()
+	v.cutover()
 	v.usage()
 	v.storeQuotas()
 	v.meetings()

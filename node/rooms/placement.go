@@ -96,6 +96,9 @@ func (s *Service) create(ctx context.Context, name string, c *livekit.RoomConfig
 // Place asks placement for a node that serves a room, and creates the room if necessary. All rooms are created here, so
 // that room.auto_create and the quotas of their scope apply. Errors are of type *placement.Error.
 func (s *Service) Place(ctx context.Context, req placement.Request, how Creation) (placement.Assignment, error) {
+	if err := s.Claim(ctx, req.Room); err != nil {
+		return placement.Assignment{}, err
+	}
 	if record := s.mesh.State().Room(req.Room); record != nil && s.Deleted(record.Sid) {
 		req.DeletedSid = record.Sid
 		if s.mesh.Quorum() { // the leader may not have the tombstone yet

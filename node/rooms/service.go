@@ -73,6 +73,8 @@ type Service struct {
 	// KeepsOpen reports whether an empty room is still needed. The room need not be open on this node. KeepsOpen can be
 	// set until the node starts.
 	KeepsOpen func(room string) bool
+	// Claim returns a *placement.Error unless this cluster may serve a room. It can be set until the node starts.
+	Claim func(ctx context.Context, room string) error
 
 	placing sync.Mutex // ensures that rooms receive their records in order
 
@@ -94,6 +96,7 @@ func New(cfg Config) *Service {
 	s.open = newRegistry(env{s}, cfg.Mesh.Peers, cfg.Log)
 	s.open.deleted = s.Deleted
 	s.KeepsOpen = func(string) bool { return false }
+	s.Claim = func(context.Context, string) error { return nil }
 	s.deleted.Watch(s.enforceDeletion)
 	s.changes = store.NewRoomTable(cfg.Store, changesKind, changesQuota, &cfg.Config,
 		func(id string, _ *roompb.Tombstone) string { return roomOfChanges(id) })

@@ -323,6 +323,9 @@ func (h *Handler) firstAnswer(ctx context.Context, j *Join, start time.Time) fun
 			if leave := m.GetLeave(); leave != nil && h.cfg.Denied != nil {
 				h.cfg.Denied(Denial{Route: j.Route, Claims: j.Claims, Join: j, Reason: leave.Reason.String()})
 			}
+			if observe, ok := ctx.Value(answerKey{}).(func(bool)); ok {
+				observe(m != nil && m.GetLeave() == nil)
+			}
 			if h.cfg.Answered != nil {
 				h.cfg.Answered(m, h.cfg.Now().Sub(start))
 			}

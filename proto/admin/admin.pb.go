@@ -11,6 +11,7 @@ package adminpb
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	cutover "maille/proto/cutover"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -1652,8 +1653,9 @@ type StatusResponse struct {
 	Restricted  bool   `protobuf:"varint,18,opt,name=restricted,proto3" json:"restricted,omitempty"` // the caller has no admin credential, so rooms and NodeStatus.settings are omitted
 	// The response is a summary: similar problems are grouped, other_links contains only the worst
 	// links and those of StatusRequest.links_of, and NodeStatus.settings is omitted.
-	Summary        bool   `protobuf:"varint,19,opt,name=summary,proto3" json:"summary,omitempty"`
-	UnhealthyLinks uint32 `protobuf:"varint,20,opt,name=unhealthy_links,json=unhealthyLinks,proto3" json:"unhealthy_links,omitempty"` // pairs of responding nodes whose link is down, congested or lossy
+	Summary        bool             `protobuf:"varint,19,opt,name=summary,proto3" json:"summary,omitempty"`
+	UnhealthyLinks uint32           `protobuf:"varint,20,opt,name=unhealthy_links,json=unhealthyLinks,proto3" json:"unhealthy_links,omitempty"` // pairs of responding nodes whose link is down, congested or lossy
+	Cutover        *cutover.Summary `protobuf:"bytes,30,opt,name=cutover,proto3" json:"cutover,omitempty"`                                      // set if the reporting node has cutover.url
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1819,6 +1821,13 @@ func (x *StatusResponse) GetUnhealthyLinks() uint32 {
 		return x.UnhealthyLinks
 	}
 	return 0
+}
+
+func (x *StatusResponse) GetCutover() *cutover.Summary {
+	if x != nil {
+		return x.Cutover
+	}
+	return nil
 }
 
 // A condition that needs an operator's attention.
@@ -3232,7 +3241,7 @@ var File_admin_admin_proto protoreflect.FileDescriptor
 
 const file_admin_admin_proto_rawDesc = "" +
 	"\n" +
-	"\x11admin/admin.proto\x12\fmaille.admin\"#\n" +
+	"\x11admin/admin.proto\x12\fmaille.admin\x1a\x15cutover/cutover.proto\"#\n" +
 	"\rRemoveRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x10\n" +
 	"\x0eRemoveResponse\"&\n" +
@@ -3348,7 +3357,7 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\n" +
 	"most_rooms\x18\x03 \x01(\rR\tmostRooms\x12\x18\n" +
 	"\asummary\x18\x04 \x01(\bR\asummary\x12\x19\n" +
-	"\blinks_of\x18\x05 \x01(\tR\alinksOf\"\x91\a\n" +
+	"\blinks_of\x18\x05 \x01(\tR\alinksOf\"\xc4\a\n" +
 	"\x0eStatusResponse\x12\x12\n" +
 	"\x04self\x18\x01 \x01(\tR\x04self\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x16\n" +
@@ -3373,7 +3382,8 @@ const file_admin_admin_proto_rawDesc = "" +
 	"restricted\x18\x12 \x01(\bR\n" +
 	"restricted\x12\x18\n" +
 	"\asummary\x18\x13 \x01(\bR\asummary\x12'\n" +
-	"\x0funhealthy_links\x18\x14 \x01(\rR\x0eunhealthyLinks\x1a?\n" +
+	"\x0funhealthy_links\x18\x14 \x01(\rR\x0eunhealthyLinks\x121\n" +
+	"\acutover\x18\x1e \x01(\v2\x17.maille.cutover.SummaryR\acutover\x1a?\n" +
 	"\x11LinksRefusedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a>\n" +
@@ -3612,6 +3622,7 @@ var file_admin_admin_proto_goTypes = []any{
 	nil,                          // 42: maille.admin.LinkStatus.DropsEntry
 	nil,                          // 43: maille.admin.LinkStatus.RefusedEntry
 	nil,                          // 44: maille.admin.TrackStatus.DropsEntry
+	(*cutover.Summary)(nil),      // 45: maille.cutover.Summary
 }
 var file_admin_admin_proto_depIdxs = []int32{
 	10, // 0: maille.admin.ExplainResponse.nodes:type_name -> maille.admin.NodeCost
@@ -3628,22 +3639,23 @@ var file_admin_admin_proto_depIdxs = []int32{
 	40, // 11: maille.admin.StatusResponse.links_unsent:type_name -> maille.admin.StatusResponse.LinksUnsentEntry
 	31, // 12: maille.admin.StatusResponse.other_links:type_name -> maille.admin.LinkStatus
 	27, // 13: maille.admin.StatusResponse.problems:type_name -> maille.admin.Problem
-	41, // 14: maille.admin.NodeStatus.settings:type_name -> maille.admin.NodeStatus.SettingsEntry
-	30, // 15: maille.admin.RoomStatus.serving:type_name -> maille.admin.Serving
-	42, // 16: maille.admin.LinkStatus.drops:type_name -> maille.admin.LinkStatus.DropsEntry
-	43, // 17: maille.admin.LinkStatus.refused:type_name -> maille.admin.LinkStatus.RefusedEntry
-	29, // 18: maille.admin.RoomShowResponse.room:type_name -> maille.admin.RoomStatus
-	34, // 19: maille.admin.RoomShowResponse.nodes:type_name -> maille.admin.NodeRoom
-	35, // 20: maille.admin.NodeRoom.participants:type_name -> maille.admin.ParticipantStatus
-	36, // 21: maille.admin.NodeRoom.tracks:type_name -> maille.admin.TrackStatus
-	37, // 22: maille.admin.TrackStatus.layers:type_name -> maille.admin.LayerStatus
-	38, // 23: maille.admin.TrackStatus.crossings:type_name -> maille.admin.CrossingStatus
-	44, // 24: maille.admin.TrackStatus.drops:type_name -> maille.admin.TrackStatus.DropsEntry
-	25, // [25:25] is the sub-list for method output_type
-	25, // [25:25] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	45, // 14: maille.admin.StatusResponse.cutover:type_name -> maille.cutover.Summary
+	41, // 15: maille.admin.NodeStatus.settings:type_name -> maille.admin.NodeStatus.SettingsEntry
+	30, // 16: maille.admin.RoomStatus.serving:type_name -> maille.admin.Serving
+	42, // 17: maille.admin.LinkStatus.drops:type_name -> maille.admin.LinkStatus.DropsEntry
+	43, // 18: maille.admin.LinkStatus.refused:type_name -> maille.admin.LinkStatus.RefusedEntry
+	29, // 19: maille.admin.RoomShowResponse.room:type_name -> maille.admin.RoomStatus
+	34, // 20: maille.admin.RoomShowResponse.nodes:type_name -> maille.admin.NodeRoom
+	35, // 21: maille.admin.NodeRoom.participants:type_name -> maille.admin.ParticipantStatus
+	36, // 22: maille.admin.NodeRoom.tracks:type_name -> maille.admin.TrackStatus
+	37, // 23: maille.admin.TrackStatus.layers:type_name -> maille.admin.LayerStatus
+	38, // 24: maille.admin.TrackStatus.crossings:type_name -> maille.admin.CrossingStatus
+	44, // 25: maille.admin.TrackStatus.drops:type_name -> maille.admin.TrackStatus.DropsEntry
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_admin_admin_proto_init() }

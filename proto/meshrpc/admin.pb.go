@@ -12,6 +12,7 @@ import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	admin "maille/proto/admin"
+	cutover "maille/proto/cutover"
 	sessions "maille/proto/sessions"
 	reflect "reflect"
 	unsafe "unsafe"
@@ -28,7 +29,7 @@ var File_meshrpc_admin_proto protoreflect.FileDescriptor
 
 const file_meshrpc_admin_proto_rawDesc = "" +
 	"\n" +
-	"\x13meshrpc/admin.proto\x12\fmaille.admin\x1a\x11admin/admin.proto\x1a\x14admin/meetings.proto\x1a\x11admin/users.proto\x1a\x14sessions/query.proto2\xbd\x0f\n" +
+	"\x13meshrpc/admin.proto\x12\fmaille.admin\x1a\x11admin/admin.proto\x1a\x14admin/meetings.proto\x1a\x11admin/users.proto\x1a\x15cutover/cutover.proto\x1a\x14sessions/query.proto2\xbf\x10\n" +
 	"\x05Admin\x12C\n" +
 	"\x06Status\x12\x1b.maille.admin.StatusRequest\x1a\x1c.maille.admin.StatusResponse\x12I\n" +
 	"\bRoomShow\x12\x1d.maille.admin.RoomShowRequest\x1a\x1e.maille.admin.RoomShowResponse\x12@\n" +
@@ -44,7 +45,10 @@ const file_meshrpc_admin_proto_rawDesc = "" +
 	"\fListSessions\x12\x1c.maille.sessions.ListRequest\x1a\x1d.maille.sessions.ListResponse\x12J\n" +
 	"\vShowSession\x12\x1c.maille.sessions.ShowRequest\x1a\x1d.maille.sessions.ShowResponse\x12S\n" +
 	"\fListNetworks\x12 .maille.sessions.NetworksRequest\x1a!.maille.sessions.NetworksResponse\x12N\n" +
-	"\rEraseSessions\x12\x1d.maille.sessions.EraseRequest\x1a\x1e.maille.sessions.EraseResponse\x12J\n" +
+	"\rEraseSessions\x12\x1d.maille.sessions.EraseRequest\x1a\x1e.maille.sessions.EraseResponse\x128\n" +
+	"\n" +
+	"SetCutover\x12\x14.maille.cutover.Rule\x1a\x14.maille.cutover.Rule\x12F\n" +
+	"\rCutoverStatus\x12\x1d.maille.cutover.StatusRequest\x1a\x16.maille.cutover.Status\x12J\n" +
 	"\rCreateMeeting\x12\".maille.admin.CreateMeetingRequest\x1a\x15.maille.admin.Meeting\x12U\n" +
 	"\fListMeetings\x12!.maille.admin.ListMeetingsRequest\x1a\".maille.admin.ListMeetingsResponse\x12B\n" +
 	"\vShowMeeting\x12\x1c.maille.admin.MeetingRequest\x1a\x15.maille.admin.Meeting\x12D\n" +
@@ -75,33 +79,36 @@ var file_meshrpc_admin_proto_goTypes = []any{
 	(*sessions.ShowRequest)(nil),       // 12: maille.sessions.ShowRequest
 	(*sessions.NetworksRequest)(nil),   // 13: maille.sessions.NetworksRequest
 	(*sessions.EraseRequest)(nil),      // 14: maille.sessions.EraseRequest
-	(*admin.CreateMeetingRequest)(nil), // 15: maille.admin.CreateMeetingRequest
-	(*admin.ListMeetingsRequest)(nil),  // 16: maille.admin.ListMeetingsRequest
-	(*admin.MeetingRequest)(nil),       // 17: maille.admin.MeetingRequest
-	(*admin.SignInTest)(nil),           // 18: maille.admin.SignInTest
-	(*admin.UsageRequest)(nil),         // 19: maille.admin.UsageRequest
-	(*admin.SearchRequest)(nil),        // 20: maille.admin.SearchRequest
-	(*admin.UserRequest)(nil),          // 21: maille.admin.UserRequest
-	(*admin.StatusResponse)(nil),       // 22: maille.admin.StatusResponse
-	(*admin.RoomShowResponse)(nil),     // 23: maille.admin.RoomShowResponse
-	(*admin.DrainResponse)(nil),        // 24: maille.admin.DrainResponse
-	(*admin.RemoveResponse)(nil),       // 25: maille.admin.RemoveResponse
-	(*admin.CloseRoomResponse)(nil),    // 26: maille.admin.CloseRoomResponse
-	(*admin.MoveRoomResponse)(nil),     // 27: maille.admin.MoveRoomResponse
-	(*admin.ExplainResponse)(nil),      // 28: maille.admin.ExplainResponse
-	(*admin.SetLogLevelResponse)(nil),  // 29: maille.admin.SetLogLevelResponse
-	(*admin.KeysResponse)(nil),         // 30: maille.admin.KeysResponse
-	(*admin.ChangeKeyResponse)(nil),    // 31: maille.admin.ChangeKeyResponse
-	(*admin.CertificatesResponse)(nil), // 32: maille.admin.CertificatesResponse
-	(*sessions.ListResponse)(nil),      // 33: maille.sessions.ListResponse
-	(*sessions.ShowResponse)(nil),      // 34: maille.sessions.ShowResponse
-	(*sessions.NetworksResponse)(nil),  // 35: maille.sessions.NetworksResponse
-	(*sessions.EraseResponse)(nil),     // 36: maille.sessions.EraseResponse
-	(*admin.Meeting)(nil),              // 37: maille.admin.Meeting
-	(*admin.ListMeetingsResponse)(nil), // 38: maille.admin.ListMeetingsResponse
-	(*admin.UsageResponse)(nil),        // 39: maille.admin.UsageResponse
-	(*admin.SearchResponse)(nil),       // 40: maille.admin.SearchResponse
-	(*admin.UserReport)(nil),           // 41: maille.admin.UserReport
+	(*cutover.Rule)(nil),               // 15: maille.cutover.Rule
+	(*cutover.StatusRequest)(nil),      // 16: maille.cutover.StatusRequest
+	(*admin.CreateMeetingRequest)(nil), // 17: maille.admin.CreateMeetingRequest
+	(*admin.ListMeetingsRequest)(nil),  // 18: maille.admin.ListMeetingsRequest
+	(*admin.MeetingRequest)(nil),       // 19: maille.admin.MeetingRequest
+	(*admin.SignInTest)(nil),           // 20: maille.admin.SignInTest
+	(*admin.UsageRequest)(nil),         // 21: maille.admin.UsageRequest
+	(*admin.SearchRequest)(nil),        // 22: maille.admin.SearchRequest
+	(*admin.UserRequest)(nil),          // 23: maille.admin.UserRequest
+	(*admin.StatusResponse)(nil),       // 24: maille.admin.StatusResponse
+	(*admin.RoomShowResponse)(nil),     // 25: maille.admin.RoomShowResponse
+	(*admin.DrainResponse)(nil),        // 26: maille.admin.DrainResponse
+	(*admin.RemoveResponse)(nil),       // 27: maille.admin.RemoveResponse
+	(*admin.CloseRoomResponse)(nil),    // 28: maille.admin.CloseRoomResponse
+	(*admin.MoveRoomResponse)(nil),     // 29: maille.admin.MoveRoomResponse
+	(*admin.ExplainResponse)(nil),      // 30: maille.admin.ExplainResponse
+	(*admin.SetLogLevelResponse)(nil),  // 31: maille.admin.SetLogLevelResponse
+	(*admin.KeysResponse)(nil),         // 32: maille.admin.KeysResponse
+	(*admin.ChangeKeyResponse)(nil),    // 33: maille.admin.ChangeKeyResponse
+	(*admin.CertificatesResponse)(nil), // 34: maille.admin.CertificatesResponse
+	(*sessions.ListResponse)(nil),      // 35: maille.sessions.ListResponse
+	(*sessions.ShowResponse)(nil),      // 36: maille.sessions.ShowResponse
+	(*sessions.NetworksResponse)(nil),  // 37: maille.sessions.NetworksResponse
+	(*sessions.EraseResponse)(nil),     // 38: maille.sessions.EraseResponse
+	(*cutover.Status)(nil),             // 39: maille.cutover.Status
+	(*admin.Meeting)(nil),              // 40: maille.admin.Meeting
+	(*admin.ListMeetingsResponse)(nil), // 41: maille.admin.ListMeetingsResponse
+	(*admin.UsageResponse)(nil),        // 42: maille.admin.UsageResponse
+	(*admin.SearchResponse)(nil),       // 43: maille.admin.SearchResponse
+	(*admin.UserReport)(nil),           // 44: maille.admin.UserReport
 }
 var file_meshrpc_admin_proto_depIdxs = []int32{
 	0,  // 0: maille.admin.Admin.Status:input_type -> maille.admin.StatusRequest
@@ -119,47 +126,51 @@ var file_meshrpc_admin_proto_depIdxs = []int32{
 	12, // 12: maille.admin.Admin.ShowSession:input_type -> maille.sessions.ShowRequest
 	13, // 13: maille.admin.Admin.ListNetworks:input_type -> maille.sessions.NetworksRequest
 	14, // 14: maille.admin.Admin.EraseSessions:input_type -> maille.sessions.EraseRequest
-	15, // 15: maille.admin.Admin.CreateMeeting:input_type -> maille.admin.CreateMeetingRequest
-	16, // 16: maille.admin.Admin.ListMeetings:input_type -> maille.admin.ListMeetingsRequest
-	17, // 17: maille.admin.Admin.ShowMeeting:input_type -> maille.admin.MeetingRequest
-	17, // 18: maille.admin.Admin.RevokeMeeting:input_type -> maille.admin.MeetingRequest
-	17, // 19: maille.admin.Admin.DeleteMeeting:input_type -> maille.admin.MeetingRequest
-	18, // 20: maille.admin.Admin.TestSignIn:input_type -> maille.admin.SignInTest
-	19, // 21: maille.admin.Admin.Usage:input_type -> maille.admin.UsageRequest
-	20, // 22: maille.admin.Admin.Search:input_type -> maille.admin.SearchRequest
-	21, // 23: maille.admin.Admin.ShowUser:input_type -> maille.admin.UserRequest
-	21, // 24: maille.admin.Admin.SignOutUser:input_type -> maille.admin.UserRequest
-	21, // 25: maille.admin.Admin.TransferUser:input_type -> maille.admin.UserRequest
-	21, // 26: maille.admin.Admin.EraseUser:input_type -> maille.admin.UserRequest
-	22, // 27: maille.admin.Admin.Status:output_type -> maille.admin.StatusResponse
-	23, // 28: maille.admin.Admin.RoomShow:output_type -> maille.admin.RoomShowResponse
-	24, // 29: maille.admin.Admin.Drain:output_type -> maille.admin.DrainResponse
-	25, // 30: maille.admin.Admin.Remove:output_type -> maille.admin.RemoveResponse
-	26, // 31: maille.admin.Admin.CloseRoom:output_type -> maille.admin.CloseRoomResponse
-	27, // 32: maille.admin.Admin.MoveRoom:output_type -> maille.admin.MoveRoomResponse
-	28, // 33: maille.admin.Admin.Explain:output_type -> maille.admin.ExplainResponse
-	29, // 34: maille.admin.Admin.SetLogLevel:output_type -> maille.admin.SetLogLevelResponse
-	30, // 35: maille.admin.Admin.Keys:output_type -> maille.admin.KeysResponse
-	31, // 36: maille.admin.Admin.ChangeKey:output_type -> maille.admin.ChangeKeyResponse
-	32, // 37: maille.admin.Admin.Certificates:output_type -> maille.admin.CertificatesResponse
-	33, // 38: maille.admin.Admin.ListSessions:output_type -> maille.sessions.ListResponse
-	34, // 39: maille.admin.Admin.ShowSession:output_type -> maille.sessions.ShowResponse
-	35, // 40: maille.admin.Admin.ListNetworks:output_type -> maille.sessions.NetworksResponse
-	36, // 41: maille.admin.Admin.EraseSessions:output_type -> maille.sessions.EraseResponse
-	37, // 42: maille.admin.Admin.CreateMeeting:output_type -> maille.admin.Meeting
-	38, // 43: maille.admin.Admin.ListMeetings:output_type -> maille.admin.ListMeetingsResponse
-	37, // 44: maille.admin.Admin.ShowMeeting:output_type -> maille.admin.Meeting
-	37, // 45: maille.admin.Admin.RevokeMeeting:output_type -> maille.admin.Meeting
-	37, // 46: maille.admin.Admin.DeleteMeeting:output_type -> maille.admin.Meeting
-	18, // 47: maille.admin.Admin.TestSignIn:output_type -> maille.admin.SignInTest
-	39, // 48: maille.admin.Admin.Usage:output_type -> maille.admin.UsageResponse
-	40, // 49: maille.admin.Admin.Search:output_type -> maille.admin.SearchResponse
-	41, // 50: maille.admin.Admin.ShowUser:output_type -> maille.admin.UserReport
-	41, // 51: maille.admin.Admin.SignOutUser:output_type -> maille.admin.UserReport
-	41, // 52: maille.admin.Admin.TransferUser:output_type -> maille.admin.UserReport
-	41, // 53: maille.admin.Admin.EraseUser:output_type -> maille.admin.UserReport
-	27, // [27:54] is the sub-list for method output_type
-	0,  // [0:27] is the sub-list for method input_type
+	15, // 15: maille.admin.Admin.SetCutover:input_type -> maille.cutover.Rule
+	16, // 16: maille.admin.Admin.CutoverStatus:input_type -> maille.cutover.StatusRequest
+	17, // 17: maille.admin.Admin.CreateMeeting:input_type -> maille.admin.CreateMeetingRequest
+	18, // 18: maille.admin.Admin.ListMeetings:input_type -> maille.admin.ListMeetingsRequest
+	19, // 19: maille.admin.Admin.ShowMeeting:input_type -> maille.admin.MeetingRequest
+	19, // 20: maille.admin.Admin.RevokeMeeting:input_type -> maille.admin.MeetingRequest
+	19, // 21: maille.admin.Admin.DeleteMeeting:input_type -> maille.admin.MeetingRequest
+	20, // 22: maille.admin.Admin.TestSignIn:input_type -> maille.admin.SignInTest
+	21, // 23: maille.admin.Admin.Usage:input_type -> maille.admin.UsageRequest
+	22, // 24: maille.admin.Admin.Search:input_type -> maille.admin.SearchRequest
+	23, // 25: maille.admin.Admin.ShowUser:input_type -> maille.admin.UserRequest
+	23, // 26: maille.admin.Admin.SignOutUser:input_type -> maille.admin.UserRequest
+	23, // 27: maille.admin.Admin.TransferUser:input_type -> maille.admin.UserRequest
+	23, // 28: maille.admin.Admin.EraseUser:input_type -> maille.admin.UserRequest
+	24, // 29: maille.admin.Admin.Status:output_type -> maille.admin.StatusResponse
+	25, // 30: maille.admin.Admin.RoomShow:output_type -> maille.admin.RoomShowResponse
+	26, // 31: maille.admin.Admin.Drain:output_type -> maille.admin.DrainResponse
+	27, // 32: maille.admin.Admin.Remove:output_type -> maille.admin.RemoveResponse
+	28, // 33: maille.admin.Admin.CloseRoom:output_type -> maille.admin.CloseRoomResponse
+	29, // 34: maille.admin.Admin.MoveRoom:output_type -> maille.admin.MoveRoomResponse
+	30, // 35: maille.admin.Admin.Explain:output_type -> maille.admin.ExplainResponse
+	31, // 36: maille.admin.Admin.SetLogLevel:output_type -> maille.admin.SetLogLevelResponse
+	32, // 37: maille.admin.Admin.Keys:output_type -> maille.admin.KeysResponse
+	33, // 38: maille.admin.Admin.ChangeKey:output_type -> maille.admin.ChangeKeyResponse
+	34, // 39: maille.admin.Admin.Certificates:output_type -> maille.admin.CertificatesResponse
+	35, // 40: maille.admin.Admin.ListSessions:output_type -> maille.sessions.ListResponse
+	36, // 41: maille.admin.Admin.ShowSession:output_type -> maille.sessions.ShowResponse
+	37, // 42: maille.admin.Admin.ListNetworks:output_type -> maille.sessions.NetworksResponse
+	38, // 43: maille.admin.Admin.EraseSessions:output_type -> maille.sessions.EraseResponse
+	15, // 44: maille.admin.Admin.SetCutover:output_type -> maille.cutover.Rule
+	39, // 45: maille.admin.Admin.CutoverStatus:output_type -> maille.cutover.Status
+	40, // 46: maille.admin.Admin.CreateMeeting:output_type -> maille.admin.Meeting
+	41, // 47: maille.admin.Admin.ListMeetings:output_type -> maille.admin.ListMeetingsResponse
+	40, // 48: maille.admin.Admin.ShowMeeting:output_type -> maille.admin.Meeting
+	40, // 49: maille.admin.Admin.RevokeMeeting:output_type -> maille.admin.Meeting
+	40, // 50: maille.admin.Admin.DeleteMeeting:output_type -> maille.admin.Meeting
+	20, // 51: maille.admin.Admin.TestSignIn:output_type -> maille.admin.SignInTest
+	42, // 52: maille.admin.Admin.Usage:output_type -> maille.admin.UsageResponse
+	43, // 53: maille.admin.Admin.Search:output_type -> maille.admin.SearchResponse
+	44, // 54: maille.admin.Admin.ShowUser:output_type -> maille.admin.UserReport
+	44, // 55: maille.admin.Admin.SignOutUser:output_type -> maille.admin.UserReport
+	44, // 56: maille.admin.Admin.TransferUser:output_type -> maille.admin.UserReport
+	44, // 57: maille.admin.Admin.EraseUser:output_type -> maille.admin.UserReport
+	29, // [29:58] is the sub-list for method output_type
+	0,  // [0:29] is the sub-list for method input_type
 	0,  // [0:0] is the sub-list for extension type_name
 	0,  // [0:0] is the sub-list for extension extendee
 	0,  // [0:0] is the sub-list for field type_name

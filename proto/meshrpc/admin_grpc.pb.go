@@ -14,6 +14,7 @@ import (
 	codes "google.golang.org/grpc/codes"
 	status "google.golang.org/grpc/status"
 	admin "maille/proto/admin"
+	cutover "maille/proto/cutover"
 	sessions "maille/proto/sessions"
 )
 
@@ -38,6 +39,8 @@ const (
 	Admin_ShowSession_FullMethodName   = "/maille.admin.Admin/ShowSession"
 	Admin_ListNetworks_FullMethodName  = "/maille.admin.Admin/ListNetworks"
 	Admin_EraseSessions_FullMethodName = "/maille.admin.Admin/EraseSessions"
+	Admin_SetCutover_FullMethodName    = "/maille.admin.Admin/SetCutover"
+	Admin_CutoverStatus_FullMethodName = "/maille.admin.Admin/CutoverStatus"
 	Admin_CreateMeeting_FullMethodName = "/maille.admin.Admin/CreateMeeting"
 	Admin_ListMeetings_FullMethodName  = "/maille.admin.Admin/ListMeetings"
 	Admin_ShowMeeting_FullMethodName   = "/maille.admin.Admin/ShowMeeting"
@@ -88,6 +91,10 @@ type AdminClient interface {
 	ListNetworks(ctx context.Context, in *sessions.NetworksRequest, opts ...grpc.CallOption) (*sessions.NetworksResponse, error)
 	// EraseSessions deletes the history of an identity on all nodes, including those that are down.
 	EraseSessions(ctx context.Context, in *sessions.EraseRequest, opts ...grpc.CallOption) (*sessions.EraseResponse, error)
+	// SetCutover replaces the rule that divides new rooms between the nodes and LiveKit.
+	SetCutover(ctx context.Context, in *cutover.Rule, opts ...grpc.CallOption) (*cutover.Rule, error)
+	// CutoverStatus compares the nodes with the LiveKit deployment behind them.
+	CutoverStatus(ctx context.Context, in *cutover.StatusRequest, opts ...grpc.CallOption) (*cutover.Status, error)
 	// CreateMeeting adds a meeting to the meeting service, and returns its links.
 	CreateMeeting(ctx context.Context, in *admin.CreateMeetingRequest, opts ...grpc.CallOption) (*admin.Meeting, error)
 	// ListMeetings searches the meetings of all owners.
@@ -272,6 +279,26 @@ func (c *adminClient) EraseSessions(ctx context.Context, in *sessions.EraseReque
 	return out, nil
 }
 
+func (c *adminClient) SetCutover(ctx context.Context, in *cutover.Rule, opts ...grpc.CallOption) (*cutover.Rule, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(cutover.Rule)
+	err := c.cc.Invoke(ctx, Admin_SetCutover_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminClient) CutoverStatus(ctx context.Context, in *cutover.StatusRequest, opts ...grpc.CallOption) (*cutover.Status, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(cutover.Status)
+	err := c.cc.Invoke(ctx, Admin_CutoverStatus_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *adminClient) CreateMeeting(ctx context.Context, in *admin.CreateMeetingRequest, opts ...grpc.CallOption) (*admin.Meeting, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(admin.Meeting)
@@ -428,6 +455,10 @@ type AdminServer interface {
 	ListNetworks(context.Context, *sessions.NetworksRequest) (*sessions.NetworksResponse, error)
 	// EraseSessions deletes the history of an identity on all nodes, including those that are down.
 	EraseSessions(context.Context, *sessions.EraseRequest) (*sessions.EraseResponse, error)
+	// SetCutover replaces the rule that divides new rooms between the nodes and LiveKit.
+	SetCutover(context.Context, *cutover.Rule) (*cutover.Rule, error)
+	// CutoverStatus compares the nodes with the LiveKit deployment behind them.
+	CutoverStatus(context.Context, *cutover.StatusRequest) (*cutover.Status, error)
 	// CreateMeeting adds a meeting to the meeting service, and returns its links.
 	CreateMeeting(context.Context, *admin.CreateMeetingRequest) (*admin.Meeting, error)
 	// ListMeetings searches the meetings of all owners.
@@ -506,6 +537,12 @@ func (UnimplementedAdminServer) ListNetworks(context.Context, *sessions.Networks
 }
 func (UnimplementedAdminServer) EraseSessions(context.Context, *sessions.EraseRequest) (*sessions.EraseResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method EraseSessions not implemented")
+}
+func (UnimplementedAdminServer) SetCutover(context.Context, *cutover.Rule) (*cutover.Rule, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetCutover not implemented")
+}
+func (UnimplementedAdminServer) CutoverStatus(context.Context, *cutover.StatusRequest) (*cutover.Status, error) {
+	return nil, status.Error(codes.Unimplemented, "method CutoverStatus not implemented")
 }
 func (UnimplementedAdminServer) CreateMeeting(context.Context, *admin.CreateMeetingRequest) (*admin.Meeting, error) {
 	return nil, status.Error(codes.Unimplemented, "method CreateMeeting not implemented")
@@ -834,6 +871,42 @@ func _Admin_EraseSessions_Handler(srv interface{}, ctx context.Context, dec func
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Admin_SetCutover_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(cutover.Rule)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).SetCutover(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_SetCutover_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).SetCutover(ctx, req.(*cutover.Rule))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Admin_CutoverStatus_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(cutover.StatusRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).CutoverStatus(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_CutoverStatus_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).CutoverStatus(ctx, req.(*cutover.StatusRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Admin_CreateMeeting_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(admin.CreateMeetingRequest)
 	if err := dec(in); err != nil {
@@ -1116,6 +1189,14 @@ var Admin_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "EraseSessions",
 			Handler:    _Admin_EraseSessions_Handler,
+		},
+		{
+			MethodName: "SetCutover",
+			Handler:    _Admin_SetCutover_Handler,
+		},
+		{
+			MethodName: "CutoverStatus",
+			Handler:    _Admin_CutoverStatus_Handler,
 		},
 		{
 			MethodName: "CreateMeeting",

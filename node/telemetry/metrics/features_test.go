@@ -7,6 +7,7 @@ import (
 
 	"maille/node/audit"
 	"maille/node/blob"
+	"maille/node/cutover"
 	"maille/node/egress"
 	"maille/node/egress/storage"
 	"maille/node/health"
@@ -46,6 +47,7 @@ func (s sample) featureCollectors() []prometheus.Collector {
 	return []prometheus.Collector{
 		audit.NewMetrics(func() (written, dropped uint64) { return 7, 8 }),
 		blob.NewMetrics(returning(0)),
+		cutover.NewMetrics(),
 		egress.NewMetrics(returning(egress.Stats{})),
 		health.NewMetrics(returning(health.Stats{})),
 		https.NewMetrics(returning(map[string]https.Validity{"meet.example.org": {Expiry: 1 << 31, Lifetime: time.Hour}})),

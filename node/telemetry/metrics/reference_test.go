@@ -105,6 +105,7 @@ var sections = []struct {
 	{"SIP", "Only nodes that handle phone calls export these metrics.", []string{"phone_"}},
 	{"HTTPS", "Only nodes with ´https.domain´ export these metrics.", []string{"https_"}},
 	{"TURN", "Only nodes with a TURN server export these metrics.", []string{"turn_"}},
+	{"Cutover", "Only nodes with [´cutover.url´](cutover.md) export these metrics.", []string{"cutover_"}},
 	{"Audit log and traces", "The trace metric is exported only if a collector is configured.", []string{"audit_", "trace_"}},
 }
 

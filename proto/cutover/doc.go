@@ -1,0 +1,2 @@
+// Package cutoverpb holds the stored entries, node reports and admin messages of package node/cutover.
+package cutoverpb
