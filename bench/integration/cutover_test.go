@@ -192,6 +192,13 @@ func TestCutoverSharesWorkers(t *testing.T) {
 		if s := c.cutoverStatus("paris"); s.Workers != 1 || s.SharedWorkers != 1 {
 			t.Errorf("status: %v", s)
 		}
+
+		w = c.worker("paris", "subtitles", false)
+		defer (<-lk.workers).CloseNow()
+		w.send(&livekit.WorkerMessage{Message: &livekit.WorkerMessage_MigrateJob{MigrateJob: &livekit.MigrateJobRequest{JobIds: []string{job.Id, "AJ_stray"}}}})
+		if m := w.read(); m.GetTermination().GetJobId() != "AJ_stray" {
+			t.Errorf("a worker that has reconnected receives %v", m)
+		}
 	})
 }
 
@@ -251,7 +258,8 @@ func TestCutoverDuringAPartition(t *testing.T) {
 // Participants come and go through random nodes, in a few rooms whose names are reused, while the share changes, nodes are
 // partitioned, LiveKit fails, and finally a node is killed.
 func TestCutoverNeverSplitsARoom(t *testing.T) {
-	fasttest.RunSeeds(t, fasttest.IfFull("1-8", "1"), func(t *testing.T, seed uint64) {
+	fasttest.OnlyIfFull(t)
+	fasttest.RunSeeds(t, "1-8", func(t *testing.T, seed uint64) {
 		c, lk := startCutover(t, seed, "", "paris", "lyon", "brest")
 		w := &splitWatch{c: c, lk: lk, alive: slices.Sorted(maps.Keys(c.Nodes)), last: make(map[string]string), answers: make(map[string]int)}
 		random := rand.New(rand.NewPCG(seed, 0))

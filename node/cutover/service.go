@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/protobuf/types/known/emptypb"
+
 	"maille/node/agent"
 	"maille/node/feature"
 	"maille/node/limits/machinesize"
@@ -39,6 +41,7 @@ type Service struct {
 	livekit     *upstream
 	rules       *store.Table[*cutoverpb.Rule]
 	assignments *store.RoomTable[*cutoverpb.Assignment]
+	jobs        *store.Table[*emptypb.Empty]
 	metrics     *Metrics
 	proxied     chan struct{} // holds a value for each request in the reverse proxy
 	inventories inventoryCache
@@ -64,6 +67,7 @@ func New(d feature.Deps, r *rooms.Service, agents *agent.Service, catchUp func(c
 	s := &Service{
 		deps: d, rooms: r, catchUp: catchUp, livekit: livekit, metrics: NewMetrics(),
 		rules:       store.NewTable[*cutoverpb.Rule](d.Store, ruleKind, nil),
+		jobs:        store.NewTable[*emptypb.Empty](d.Store, jobKind, nil),
 		proxied:     make(chan struct{}, machinesize.Scale(signal.DefaultMaxSessions)),
 		inventories: inventoryCache{lock: make(chan struct{}, 1)},
 	}

@@ -4,15 +4,18 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/coder/websocket"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/emptypb"
 
 	"maille/node/agent"
 	"maille/node/auth"
 	"maille/node/signal"
+	"maille/node/store"
 	"maille/node/util/pause"
 	"maille/proto/livekit"
 	"maille/relay/fault"
@@ -26,6 +29,10 @@ const (
 	// workerRetryInterval is the pause before a worker is registered with LiveKit again.
 	workerRetryInterval = 2 * time.Second
 )
+
+// jobKind holds the IDs of LiveKit's running jobs. A worker that reconnects lists its jobs, and a node terminates those
+// that it does not know.
+var jobKind = store.Kind{Name: "agent jobs on LiveKit", Prefix: "cutover-job/", MaxEntries: 100_000, MaxBytes: 8 << 20, Life: 24 * time.Hour}
 
 // sharedWorker is the connection of an agent worker that both sides use. The worker sees one server. Its messages about a
 // job go to the side that has offered the job, and its status goes to both.
@@ -76,6 +83,7 @@ func (w *sharedWorker) Read(ctx context.Context) (*livekit.WorkerMessage, error)
 			registration := proto.CloneOf(m)
 			w.unit().Go(&w.wg, func() { w.stayRegistered(registration) })
 		}
+		w.hideJobs(m)
 		if !w.divert(m) {
 			return m, nil
 		}
@@ -84,6 +92,24 @@ func (w *sharedWorker) Read(ctx context.Context) (*livekit.WorkerMessage, error)
 
 func (w *sharedWorker) unit() *fault.Unit {
 	return w.service.deps.Faults.Unit(fault.AgentJob, func(err error) { w.Close(signal.CloseInternal, err.Error()) })
+}
+
+// hideJobs removes LiveKit's jobs from the list of a worker that has reconnected, and forgets those that end.
+func (w *sharedWorker) hideJobs(m *livekit.WorkerMessage) {
+	jobs := w.service.jobs
+	if list := m.GetMigrateJob(); list != nil {
+		list.JobIds = slices.DeleteFunc(list.JobIds, func(id string) bool {
+			_, theirs := jobs.Encoded(id)
+			return theirs
+		})
+	}
+	if ends(m.GetUpdateJob()) {
+		jobs.Delete(m.GetUpdateJob().JobId)
+	}
+}
+
+func ends(u *livekit.UpdateJobStatus) bool {
+	return u.GetStatus() == livekit.JobStatus_JS_SUCCESS || u.GetStatus() == livekit.JobStatus_JS_FAILED
 }
 
 // divert sends LiveKit the messages that concern it, and reports whether m concerns it alone.
@@ -101,8 +127,7 @@ func (w *sharedWorker) divert(m *livekit.WorkerMessage) bool {
 	case *livekit.WorkerMessage_Availability:
 		job, ended = body.Availability.GetJobId(), !body.Availability.GetAvailable()
 	case *livekit.WorkerMessage_UpdateJob:
-		state := body.UpdateJob.GetStatus()
-		job, ended = body.UpdateJob.GetJobId(), state == livekit.JobStatus_JS_SUCCESS || state == livekit.JobStatus_JS_FAILED
+		job, ended = body.UpdateJob.GetJobId(), ends(body.UpdateJob)
 	case *livekit.WorkerMessage_CreateJobToken:
 		job = body.CreateJobToken.GetJobId()
 	}
@@ -187,6 +212,11 @@ func (w *sharedWorker) register(registration *livekit.WorkerMessage) (registered
 			w.service.sharedWorkers.Add(1)
 			defer w.service.sharedWorkers.Add(-1)
 		}
+		if id := m.GetAssignment().GetJob().GetId(); id != "" {
+			if err := w.service.jobs.Put(id, new(emptypb.Empty)); err != nil {
+				w.service.deps.Log.Warn("cutover: an agent job on LiveKit will end if its worker reconnects", "job", id, "err", err)
+			}
+		}
 		if w.accepts(link, m) {
 			w.Write(m)
 		}
@@ -222,8 +252,6 @@ func (w *sharedWorker) accepts(link *workerLink, m *livekit.ServerMessage) bool 
 	switch body := m.Message.(type) {
 	case *livekit.ServerMessage_Register, *livekit.ServerMessage_Pong:
 		return false
-	case *livekit.ServerMessage_Termination:
-		delete(link.jobs, body.Termination.GetJobId())
 	case *livekit.ServerMessage_Availability:
 		job := body.Availability.GetJob()
 		if len(link.jobs) >= workerJobLimit || !w.service.deps.Config.Current().Scopes.Allows(w.claims.Key, job.GetRoom().GetName()) {
