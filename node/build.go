@@ -56,6 +56,7 @@ import (
 	"maille/node/telemetry/traces"
 	"maille/node/telemetry/traces/export"
 	"maille/node/transcripts"
+	"maille/node/trends"
 	"maille/node/turn"
 	"maille/node/webhook"
 	"maille/node/whip"
@@ -78,6 +79,7 @@ func (b *builder) build() (*Node, error) {
 	auditLog := add(b, audit.New)
 	b.history = add(b, sessions.New)
 	add(b, quality.New)
+	b.trends = add(b, trends.New)
 	webhooks := add(b, webhook.New)
 	add(b, func(d feature.Deps) (*legacy.Importer, error) {
 		return legacy.NewImporter(legacy.Config{File: b.legacy, Cluster: d.Cluster, Raft: d.Raft, Store: d.Store, Outbox: webhooks, Log: d.Log}), nil
@@ -145,6 +147,7 @@ type builder struct {
 	deps        feature.Deps
 
 	history     *sessions.Service
+	trends      *trends.Service
 	transcriber *subtitles.Service
 	minutes     *minutes.Service
 	meetings    *meet.Service
@@ -370,6 +373,7 @@ func (b *builder) buildFrontend(
 		Telemetry: n.telemetry, Drain: n.drain, Problems: b.problems, MeetingPage: demoPageURL(o), Log: d.Log, LogLevel: o.LogLevel,
 		Audit: auditLog.Operated, Reload: n.Reload, History: b.history, Meetings: b.meetings, ExplainRegion: regions.Explain, Faults: d.Faults, Overload: d.Overload,
 		Blobs: b.blobs, HelpDesk: b.meetings.HelpDesk(), CutOff: links.CutOff, ScaleIn: b.scaleIn, Cutover: b.cutover,
+		Trends: b.trends.Report,
 	})
 	b.keep(n.telemetry, n.drain, n.admin)
 

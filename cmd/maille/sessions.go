@@ -95,7 +95,7 @@ func printSessions(w io.Writer, res *sessionspb.ListResponse) error {
 	err := table(w, "SESSION STARTED DURATION IDENTITY ROOM NODE QUALITY VERDICT", func(row func(...any)) {
 		for _, s := range res.Sessions {
 			row(s.Sid, time.UnixMilli(s.StartMs).Format("Jan 02 15:04"), sessionDuration(s), labelled(s.Identity, s.UserName), labelled(s.Room, s.Title),
-				s.Node, sessionQuality(s), s.Verdict.GetText())
+				s.Node, sessionQuality(s), sessionVerdict(s))
 		}
 	})
 	fmt.Fprintln(w, "\nfor details:  maille sessions show SESSION")
@@ -103,6 +103,14 @@ func printSessions(w io.Writer, res *sessionspb.ListResponse) error {
 		fmt.Fprintf(w, "these are the newest %d; for older sessions, raise --limit or set --until\n", len(res.Sessions))
 	}
 	return err
+}
+
+// sessionVerdict names a crash first, because the measurements before it can be good.
+func sessionVerdict(s *sessionspb.Session) string {
+	if s.Ending.GetCrash() {
+		return s.Ending.Text + " " + s.Verdict.GetText()
+	}
+	return s.Verdict.GetText()
 }
 
 func labelled(id, label string) string {

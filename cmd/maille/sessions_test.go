@@ -30,6 +30,7 @@ func (historyNode) ListSessions(_ context.Context, req *sessionspb.ListRequest) 
 	for end := min(next+min(int(req.Limit), 2), 5); next < end; next++ {
 		res.Sessions = append(res.Sessions, &sessionspb.Session{
 			Sid: fmt.Sprint("PA_", next), Identity: req.Identity, Room: req.Room, Node: "paris", EndMs: 90_000,
+			Ending:  &sessionspb.Ending{Text: "The client crashed.", Crash: next == 1},
 			Verdict: &sessionspb.Verdict{Quality: sessionspb.Quality_POOR, Text: fmt.Sprintln(req.Prefix, req.PoorOnly, req.UntilMs-req.SinceMs)},
 		})
 	}
@@ -41,6 +42,12 @@ func (historyNode) ListSessions(_ context.Context, req *sessionspb.ListRequest) 
 
 func (historyNode) ShowSession(_ context.Context, req *sessionspb.ShowRequest) (*sessionspb.ShowResponse, error) {
 	res := &sessionspb.ShowResponse{Coverage: &sessionspb.Coverage{Unreachable: []string{"lyon"}}}
+	if req.Sid == "PA_1" {
+		res.Session = &sessionspb.Session{
+			Identity: "u-7", UserName: "Ada", Room: "m-1", Title: "Budget", LeaveReason: "STATE_MISMATCH", Ending: &sessionspb.Ending{Text: "The client crashed."},
+			Events: []*sessionspb.Event{{Name: "resume", Detail: "RR_UNKNOWN", Text: "Reconnected"}}, Legs: []*sessionspb.Leg{{Placement: "cidr", PlacementText: "It is listed"}},
+		}
+	}
 	if req.Sid != "PA_0" {
 		return res, nil
 	}
@@ -78,12 +85,13 @@ func TestSessionsOutput(t *testing.T) {
 		{"--identity ada --room standup --network 192.0.2.0/24 --poor --since 7d --until 6d", "raise --limit", []string{
 			"PA_4", "1m30s ada standup paris POOR 192.0.2.0/24 true 86400000", "history of brest, lyon;",
 		}},
-		{"--limit 3", "PA_3", []string{"PA_2", "the newest 3"}},
+		{"--limit 3", "PA_3", []string{"POOR false 0", "POOR The client crashed. false 0", "PA_2", "the newest 3"}},
 		{"--identity nobody", "SESSION", []string{"no sessions found", "turned off on nice", "may not leave reunion"}},
 		{"--since soon", "PA_0", []string{`error: --since: "soon" is not a time`}},
 		{"show PA_0", "join failure", []string{
 			"client JS 2.25, restart", "ice 40ms", "1.3 X25519MLKEM768 region hint", "CLIENT_INITIATED", "worst of 30 samples", "POOR 80ms 0% / 30.5% 900 / 120 150 low / high", "history of lyon",
 		}},
+		{"show PA_1", "_", []string{"u-7 (Ada)", "m-1 (Budget)", "Reconnected", "leave reason The client crashed.", "It is listed"}},
 		{"show PA_0 --all", "worst of", []string{"downlink"}},
 		{"show PA_9 --json", "{", []string{`error: session "PA_9" not found`, "history of lyon"}},
 		{"networks", "NaN", []string{"192.0.2.0/24 1m0s 25.0% 4 2 0 30.0ms", "2001:db8::/48 0s - 1 0 1 -"}},

@@ -54,8 +54,8 @@ func printSessionFacts(w io.Writer, s *sessionspb.Session) {
 		}
 	}
 	fact("session", s.Sid)
-	fact("identity", s.Identity)
-	fact("room", s.Room, s.RoomSid)
+	fact("identity", labelled(s.Identity, s.UserName))
+	fact("room", labelled(s.Room, s.Title), s.RoomSid)
 	fact("quality", sessionQuality(s))
 	fact("verdict", s.Verdict.GetText())
 	for _, f := range s.Findings {
@@ -75,10 +75,11 @@ func printSessionFacts(w io.Writer, s *sessionspb.Session) {
 		fact("join failure", s.JoinFailure)
 	}
 	fact("resumes", fmt.Sprint(s.Resumes))
+	// A v1.4.0 node sends only the codes of events, leave reasons and placements.
 	for _, e := range s.Events {
-		fact("event", timeOfDay(e.TimeMs)+" "+e.Name, e.Detail)
+		fact("event", timeOfDay(e.TimeMs)+" "+cmp.Or(e.Text, e.Name+" "+e.Detail))
 	}
-	fact("leave reason", s.LeaveReason)
+	fact("leave reason", cmp.Or(s.Ending.GetText(), s.LeaveReason))
 	fact("trace", s.TraceId)
 }
 
@@ -87,7 +88,7 @@ func printLegs(w io.Writer, s *sessionspb.Session) error {
 	return table(w, "FROM NODE REGION ENTRY-NODE NETWORK TRANSPORT DTLS KEY-EXCHANGE WHY-THIS-NODE", func(row func(...any)) {
 		for _, l := range s.Legs {
 			row(timeOfDay(l.StartMs), l.Node, l.Region, cmp.Or(l.EntryNode, "-"), cmp.Or(l.Prefix, "-"), cmp.Or(l.Transport, "-"),
-				cmp.Or(l.DtlsVersion, "-"), cmp.Or(l.KeyExchange, "-"), cmp.Or(l.Placement, "-"))
+				cmp.Or(l.DtlsVersion, "-"), cmp.Or(l.KeyExchange, "-"), cmp.Or(l.PlacementText, l.Placement, "-"))
 		}
 	})
 }

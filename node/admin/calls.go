@@ -21,13 +21,15 @@ import (
 // is authorized, runs as its own unit, and is written to the audit log.
 
 // queries are the methods that neither change state nor return a secret. They reach the audit log only when refused.
-var queries = []string{"Status", "RoomShow", "Explain", "Keys", "Usage", "CutoverStatus"}
+var queries = []string{"Status", "RoomShow", "Explain", "Keys", "Usage", "CutoverStatus", "Trends"}
 
-// call runs fn for the caller in ctx. Every method but Status requires a credential. req is used only for the audit log,
-// and may be nil.
+// public are the methods that need no credential.
+var public = []string{"Status", "Trends"}
+
+// call runs fn for the caller in ctx. req is used only for the audit log, and may be nil.
 func (s *Service) call(ctx context.Context, method string, req any, fn func() (any, error)) (res any, err error) {
 	who := callerFrom(ctx)
-	if who.refusal != nil && method != "Status" {
+	if who.refusal != nil && !slices.Contains(public, method) {
 		err = who.refusal
 	} else if panicked := s.cfg.Faults.Unit(fault.APICall, nil, "method", method).Do(func() { res, err = fn() }); panicked != nil {
 		res, err = nil, status.Error(codes.Internal, panicked.Error())
@@ -89,6 +91,13 @@ type consoleCalls struct{ s *Service }
 
 func (c consoleCalls) Status(ctx context.Context, req *adminpb.StatusRequest) (*adminpb.StatusResponse, error) {
 	return callMethod(ctx, c.s, "Status", c.s.Status, req)
+}
+
+func (c consoleCalls) Trends(ctx context.Context, req *adminpb.TrendsRequest) (*adminpb.Trends, error) {
+	report := func(ctx context.Context, _ *adminpb.TrendsRequest) (*adminpb.Trends, error) {
+		return c.s.cfg.Trends(ctx), nil
+	}
+	return callMethod(ctx, c.s, "Trends", report, req)
 }
 
 func (c consoleCalls) RoomShow(ctx context.Context, req *adminpb.RoomShowRequest) (*adminpb.RoomShowResponse, error) {

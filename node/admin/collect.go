@@ -117,11 +117,13 @@ func (c *collector) finish(more []*adminpb.Problem) *adminpb.StatusResponse {
 	return out
 }
 
-// chooseRooms returns the rooms whose names contain text. If limit is not 0, it returns at most that many, largest
-// first.
+// chooseRooms returns the rooms whose names or titles contain text. If limit is not 0, it returns at most that many,
+// largest first.
 func chooseRooms(all []*adminpb.RoomStatus, text string, limit int) []*adminpb.RoomStatus {
 	text = strings.ToLower(text)
-	found := slices.DeleteFunc(all, func(r *adminpb.RoomStatus) bool { return !strings.Contains(strings.ToLower(r.Name), text) })
+	found := slices.DeleteFunc(all, func(r *adminpb.RoomStatus) bool {
+		return !strings.Contains(strings.ToLower(r.Name), text) && !strings.Contains(strings.ToLower(r.Title), text)
+	})
 	if limit == 0 {
 		return found
 	}

@@ -51,7 +51,9 @@ func (s *Service) operatorRoutes() http.Handler {
 	mux.HandleFunc("POST "+ReloadPath, s.reload)
 	mux.Handle("GET /debug/pprof/profile", s.httpCall("Profile", s.profile))
 	mux.Handle("GET /debug/pprof/heap", s.httpCall("Profile", heapProfile))
-	mux.Handle("/", console.Handler(consoleCalls{s}, s.cfg.MeetingPage))
+	mux.Handle("/", console.Handler(consoleCalls{s}, console.Options{
+		MeetingPage: s.cfg.MeetingPage, History: !s.cfg.Config.History.Enabled.Off, Meetings: s.cfg.Config.Meetings.On(),
+	}))
 	return console.Guard(func(w http.ResponseWriter, r *http.Request) {
 		r = r.WithContext(context.WithValue(r.Context(), callerKey{}, s.credentials.identify(r)))
 		if r.ProtoMajor == 2 && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {

@@ -55,6 +55,8 @@ type Config struct {
 	Problems []func() []*adminpb.Problem
 	// ExplainRegion is nearest.Service.Explain.
 	ExplainRegion func(netip.Addr, placement.Request) *adminpb.RegionChoice
+	// Trends is trends.Service.Report.
+	Trends func(context.Context) *adminpb.Trends
 	// Audit writes to the audit log.
 	Audit func(audit.Action)
 	// MeetingPage is the URL to which the console links. It may be empty.

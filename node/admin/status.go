@@ -190,7 +190,7 @@ func ms(d time.Duration) float64 { return float64(d) / float64(time.Millisecond)
 
 func (s *Service) roomStatus(r *meshpb.Room) *adminpb.RoomStatus {
 	loudest := uint32(media.Loudest(r.Settings))
-	out := &adminpb.RoomStatus{Name: r.Name, Sid: r.Sid, Epoch: r.Epoch, CreatedMs: r.CreatedMs, Loudest: &loudest}
+	out := &adminpb.RoomStatus{Name: r.Name, Sid: r.Sid, Epoch: r.Epoch, CreatedMs: r.CreatedMs, Loudest: &loudest, Title: s.cfg.HelpDesk.Title(r.Name)}
 	for _, region := range slices.Sorted(maps.Keys(r.Serving)) {
 		out.Serving = append(out.Serving, &adminpb.Serving{Region: region, Nodes: r.Serving[region].Nodes})
 	}

@@ -14,6 +14,7 @@ type HelpDesk interface {
 	ListSessions(context.Context, *sessionspb.ListRequest) (*sessionspb.ListResponse, error)
 	EraseSessions(context.Context, *sessionspb.EraseRequest) (*sessionspb.EraseResponse, error)
 	Label(...*sessionspb.Session)
+	Title(room string) string
 	ShowUser(context.Context, *adminpb.UserRequest) (*adminpb.UserReport, error)
 	SignOutUser(context.Context, *adminpb.UserRequest) (*adminpb.UserReport, error)
 	TransferUser(context.Context, *adminpb.UserRequest) (*adminpb.UserReport, error)

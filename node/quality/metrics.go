@@ -26,7 +26,7 @@ func joinOutcome(e connevent.Event) string {
 		return connected
 	case e.Kind != connevent.Ended || e.Connected:
 		return ""
-	case e.Stalled:
+	case e.JoinFailed():
 		return failed
 	}
 	return abandoned

@@ -165,10 +165,11 @@ func (p *Participant) connectionState(target livekit.SignalTarget, s rtc.State, 
 			p.session.State, p.session.Connected = liveness.Moved, false
 		default:
 			p.room.log.Info("peer connection ended", "identity", p.identity, "err", why)
-			if p.conn != nil && errors.Is(why, rtc.ErrLost) {
-				p.session.ClosedAt = p.room.env.Now()
-				p.data.TransportClosed()
-				return
+			if errors.Is(why, rtc.ErrLost) {
+				if p.session.ClosedAt = p.room.env.Now(); p.conn != nil {
+					p.data.TransportClosed()
+					return
+				}
 			}
 			p.room.remove(p, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
 		}

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/auth"
+	"maille/node/quality/connevent"
 	"maille/node/room/events"
 	"maille/node/room/media"
 	"maille/node/rtc"
@@ -24,6 +25,13 @@ type faultyNode struct {
 	crashed chan struct{}
 	token   atomic.Value // identity for which Token panics
 	events  atomic.Bool  // publishing an event panics
+	panics  atomic.Int32 // sessions whose end was reported as a panic
+}
+
+func (n *faultyNode) Observe(e connevent.Event) {
+	if e.Crash == connevent.Panic {
+		n.panics.Add(1)
+	}
 }
 
 func (n *faultyNode) Faults() *fault.Monitor { return n.monitor }
@@ -97,6 +105,9 @@ func TestPanicFailsOneUnit(t *testing.T) {
 			if s.room.holds("ann") || !s.room.holds("bob") || n.monitor.Counts()[tt.kind] == 0 || n.monitor.Counts()["room"] > 0 {
 				t.Errorf("ann is present: %t, bob: %t; panics: %v", s.room.holds("ann"), s.room.holds("bob"), n.monitor.Counts())
 			}
+			if (n.panics.Load() == 1) != (tt.kind == "session") {
+				t.Errorf("%d sessions ended as a crash", n.panics.Load())
+			}
 		})
 	}
 }
@@ -130,6 +141,9 @@ func TestPanicClosesTheRoom(t *testing.T) {
 			<-n.crashed
 			if s.room.call(func() {}) == nil || n.monitor.Last().IsZero() {
 				t.Error("the room is still open")
+			}
+			if <-s.room.Done(); n.panics.Load() != 3 {
+				t.Errorf("%d of 3 sessions ended as a crash", n.panics.Load())
 			}
 		})
 	}

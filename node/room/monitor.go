@@ -7,6 +7,7 @@ import (
 	"maille/node/quality/connevent"
 	"maille/node/rtc"
 	"maille/node/signal"
+	"maille/proto/livekit"
 	sessionspb "maille/proto/sessions"
 )
 
@@ -69,11 +70,26 @@ func (o *observation) publish(kind connevent.Kind, reason string, sample *sessio
 	}
 	o.open = kind != connevent.Ended
 	steps := o.completed()
+	var crash connevent.Crash
+	if kind == connevent.Ended && reason == livekit.DisconnectReason_STATE_MISMATCH.String() {
+		crash = p.crash()
+	}
 	r.env.Observe(connevent.Event{
 		Kind: kind, At: time.Now(), Started: steps.Placed, Join: o.join, Sid: p.info.Sid, RoomSid: r.Sid(), Regions: r.regions(),
 		Negotiated: p.sub.Negotiated(), Connected: p.session.Active, Stalled: p.attempt.Stalled,
-		Path: p.sub.Path(), KeyExchange: p.keyExchange(), Steps: steps, Sample: sample, Reason: reason,
+		Path: p.sub.Path(), KeyExchange: p.keyExchange(), Steps: steps, Sample: sample, Reason: reason, Crash: crash,
 	})
+}
+
+// crash returns what has crashed, if anything.
+func (p *Participant) crash() connevent.Crash {
+	switch {
+	case p.unit.Failed() || p.room.faults.crashed():
+		return connevent.Panic
+	case !p.session.ClosedAt.IsZero():
+		return connevent.ClientGone
+	}
+	return ""
 }
 
 // keyExchange returns the weaker result of the participant's DTLS handshakes.

@@ -1553,7 +1553,7 @@ func (x *DrainResponse) GetFiles() uint32 {
 type StatusRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	LocalOnly bool                   `protobuf:"varint,1,opt,name=local_only,json=localOnly,proto3" json:"local_only,omitempty"` // set on node-to-node calls: report only this node's local state
-	FindRoom  string                 `protobuf:"bytes,2,opt,name=find_room,json=findRoom,proto3" json:"find_room,omitempty"`     // list only rooms whose name contains this string (case-insensitive)
+	FindRoom  string                 `protobuf:"bytes,2,opt,name=find_room,json=findRoom,proto3" json:"find_room,omitempty"`     // list only rooms whose name or title contains this string (case-insensitive)
 	MostRooms uint32                 `protobuf:"varint,3,opt,name=most_rooms,json=mostRooms,proto3" json:"most_rooms,omitempty"` // maximum number of rooms to list, keeping the largest; 0 = unlimited
 	// Asks for a summary if the cluster is large; see StatusResponse.summary. With local_only, omits
 	// healthy links.
@@ -2208,7 +2208,8 @@ type RoomStatus struct {
 	Loudest *uint32 `protobuf:"varint,7,opt,name=loudest,proto3,oneof" json:"loudest,omitempty"`
 	// The room is served by this node but missing from the Raft state, because it was just opened or
 	// closed, or because there is no quorum.
-	Unrecorded    bool `protobuf:"varint,8,opt,name=unrecorded,proto3" json:"unrecorded,omitempty"`
+	Unrecorded    bool   `protobuf:"varint,8,opt,name=unrecorded,proto3" json:"unrecorded,omitempty"`
+	Title         string `protobuf:"bytes,15,opt,name=title,proto3" json:"title,omitempty"` // of the meeting, if the room belongs to the meeting service
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2297,6 +2298,13 @@ func (x *RoomStatus) GetUnrecorded() bool {
 		return x.Unrecorded
 	}
 	return false
+}
+
+func (x *RoomStatus) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
 }
 
 type Serving struct {
@@ -3436,7 +3444,7 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\acopying\x18\x1e \x01(\rR\acopying\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x87\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9d\x02\n" +
 	"\n" +
 	"RoomStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
@@ -3449,7 +3457,8 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\aloudest\x18\a \x01(\rH\x00R\aloudest\x88\x01\x01\x12\x1e\n" +
 	"\n" +
 	"unrecorded\x18\b \x01(\bR\n" +
-	"unrecordedB\n" +
+	"unrecorded\x12\x14\n" +
+	"\x05title\x18\x0f \x01(\tR\x05titleB\n" +
 	"\n" +
 	"\b_loudest\"7\n" +
 	"\aServing\x12\x16\n" +

@@ -180,7 +180,8 @@ type Session struct {
 	Verdict       *Verdict `protobuf:"bytes,26,opt,name=verdict,proto3" json:"verdict,omitempty"`
 	Legs          []*Leg   `protobuf:"bytes,27,rep,name=legs,proto3" json:"legs,omitempty"` // oldest first
 	UserName      string   `protobuf:"bytes,29,opt,name=user_name,json=userName,proto3" json:"user_name,omitempty"`
-	Title         string   `protobuf:"bytes,30,opt,name=title,proto3" json:"title,omitempty"` // of the meeting
+	Title         string   `protobuf:"bytes,30,opt,name=title,proto3" json:"title,omitempty"`   // of the meeting
+	Ending        *Ending  `protobuf:"bytes,40,opt,name=ending,proto3" json:"ending,omitempty"` // unset while the session is live
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -446,6 +447,66 @@ func (x *Session) GetTitle() string {
 	return ""
 }
 
+func (x *Session) GetEnding() *Ending {
+	if x != nil {
+		return x.Ending
+	}
+	return nil
+}
+
+// Why a session ended, in words. Unlike leave_reason, it tells crashes apart.
+type Ending struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	Crash         bool                   `protobuf:"varint,2,opt,name=crash,proto3" json:"crash,omitempty"` // of the node, of the session on the node, or of the client
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Ending) Reset() {
+	*x = Ending{}
+	mi := &file_sessions_session_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Ending) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Ending) ProtoMessage() {}
+
+func (x *Ending) ProtoReflect() protoreflect.Message {
+	mi := &file_sessions_session_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Ending.ProtoReflect.Descriptor instead.
+func (*Ending) Descriptor() ([]byte, []int) {
+	return file_sessions_session_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Ending) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *Ending) GetCrash() bool {
+	if x != nil {
+		return x.Crash
+	}
+	return false
+}
+
 // What the client says about itself.
 type Client struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -464,7 +525,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_sessions_session_proto_msgTypes[1]
+	mi := &file_sessions_session_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -476,7 +537,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_sessions_session_proto_msgTypes[1]
+	mi := &file_sessions_session_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -489,7 +550,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_sessions_session_proto_rawDescGZIP(), []int{1}
+	return file_sessions_session_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Client) GetSdk() string {
@@ -565,7 +626,7 @@ type JoinStep struct {
 
 func (x *JoinStep) Reset() {
 	*x = JoinStep{}
-	mi := &file_sessions_session_proto_msgTypes[2]
+	mi := &file_sessions_session_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -577,7 +638,7 @@ func (x *JoinStep) String() string {
 func (*JoinStep) ProtoMessage() {}
 
 func (x *JoinStep) ProtoReflect() protoreflect.Message {
-	mi := &file_sessions_session_proto_msgTypes[2]
+	mi := &file_sessions_session_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -590,7 +651,7 @@ func (x *JoinStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinStep.ProtoReflect.Descriptor instead.
 func (*JoinStep) Descriptor() ([]byte, []int) {
-	return file_sessions_session_proto_rawDescGZIP(), []int{2}
+	return file_sessions_session_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *JoinStep) GetName() string {
@@ -613,13 +674,14 @@ type Event struct {
 	TimeMs        int64                  `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Detail        string                 `protobuf:"bytes,3,opt,name=detail,proto3" json:"detail,omitempty"`
+	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"` // name and detail in words; it is computed for each query
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_sessions_session_proto_msgTypes[3]
+	mi := &file_sessions_session_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -631,7 +693,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_sessions_session_proto_msgTypes[3]
+	mi := &file_sessions_session_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -644,7 +706,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_sessions_session_proto_rawDescGZIP(), []int{3}
+	return file_sessions_session_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Event) GetTimeMs() int64 {
@@ -668,6 +730,13 @@ func (x *Event) GetDetail() string {
 	return ""
 }
 
+func (x *Event) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 // The part of a session that one node served. The fields are those of Session.
 type Leg struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -682,13 +751,14 @@ type Leg struct {
 	LeaveReason   string                 `protobuf:"bytes,9,opt,name=leave_reason,json=leaveReason,proto3" json:"leave_reason,omitempty"`
 	DtlsVersion   string                 `protobuf:"bytes,10,opt,name=dtls_version,json=dtlsVersion,proto3" json:"dtls_version,omitempty"`
 	KeyExchange   string                 `protobuf:"bytes,11,opt,name=key_exchange,json=keyExchange,proto3" json:"key_exchange,omitempty"`
+	PlacementText string                 `protobuf:"bytes,15,opt,name=placement_text,json=placementText,proto3" json:"placement_text,omitempty"` // placement in words
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Leg) Reset() {
 	*x = Leg{}
-	mi := &file_sessions_session_proto_msgTypes[4]
+	mi := &file_sessions_session_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -700,7 +770,7 @@ func (x *Leg) String() string {
 func (*Leg) ProtoMessage() {}
 
 func (x *Leg) ProtoReflect() protoreflect.Message {
-	mi := &file_sessions_session_proto_msgTypes[4]
+	mi := &file_sessions_session_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -713,7 +783,7 @@ func (x *Leg) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leg.ProtoReflect.Descriptor instead.
 func (*Leg) Descriptor() ([]byte, []int) {
-	return file_sessions_session_proto_rawDescGZIP(), []int{4}
+	return file_sessions_session_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Leg) GetStartMs() int64 {
@@ -793,6 +863,13 @@ func (x *Leg) GetKeyExchange() string {
 	return ""
 }
 
+func (x *Leg) GetPlacementText() string {
+	if x != nil {
+		return x.PlacementText
+	}
+	return ""
+}
+
 // The measurements of one interval. "Up" is from the client to its node.
 type Sample struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
@@ -833,7 +910,7 @@ type Sample struct {
 
 func (x *Sample) Reset() {
 	*x = Sample{}
-	mi := &file_sessions_session_proto_msgTypes[5]
+	mi := &file_sessions_session_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -845,7 +922,7 @@ func (x *Sample) String() string {
 func (*Sample) ProtoMessage() {}
 
 func (x *Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_sessions_session_proto_msgTypes[5]
+	mi := &file_sessions_session_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -858,7 +935,7 @@ func (x *Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sample.ProtoReflect.Descriptor instead.
 func (*Sample) Descriptor() ([]byte, []int) {
-	return file_sessions_session_proto_rawDescGZIP(), []int{5}
+	return file_sessions_session_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Sample) GetTimeMs() int64 {
@@ -1071,7 +1148,7 @@ type Totals struct {
 
 func (x *Totals) Reset() {
 	*x = Totals{}
-	mi := &file_sessions_session_proto_msgTypes[6]
+	mi := &file_sessions_session_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1083,7 +1160,7 @@ func (x *Totals) String() string {
 func (*Totals) ProtoMessage() {}
 
 func (x *Totals) ProtoReflect() protoreflect.Message {
-	mi := &file_sessions_session_proto_msgTypes[6]
+	mi := &file_sessions_session_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1096,7 +1173,7 @@ func (x *Totals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Totals.ProtoReflect.Descriptor instead.
 func (*Totals) Descriptor() ([]byte, []int) {
-	return file_sessions_session_proto_rawDescGZIP(), []int{6}
+	return file_sessions_session_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Totals) GetSampledMs() int64 {
@@ -1148,7 +1225,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_sessions_session_proto_msgTypes[7]
+	mi := &file_sessions_session_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1160,7 +1237,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_sessions_session_proto_msgTypes[7]
+	mi := &file_sessions_session_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1173,7 +1250,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_sessions_session_proto_rawDescGZIP(), []int{7}
+	return file_sessions_session_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Finding) GetCause() Cause {
@@ -1224,7 +1301,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_sessions_session_proto_msgTypes[8]
+	mi := &file_sessions_session_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1236,7 +1313,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_sessions_session_proto_msgTypes[8]
+	mi := &file_sessions_session_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1249,7 +1326,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_sessions_session_proto_rawDescGZIP(), []int{8}
+	return file_sessions_session_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Span) GetStartMs() int64 {
@@ -1294,7 +1371,7 @@ type Verdict struct {
 
 func (x *Verdict) Reset() {
 	*x = Verdict{}
-	mi := &file_sessions_session_proto_msgTypes[9]
+	mi := &file_sessions_session_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1306,7 +1383,7 @@ func (x *Verdict) String() string {
 func (*Verdict) ProtoMessage() {}
 
 func (x *Verdict) ProtoReflect() protoreflect.Message {
-	mi := &file_sessions_session_proto_msgTypes[9]
+	mi := &file_sessions_session_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1319,7 +1396,7 @@ func (x *Verdict) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Verdict.ProtoReflect.Descriptor instead.
 func (*Verdict) Descriptor() ([]byte, []int) {
-	return file_sessions_session_proto_rawDescGZIP(), []int{9}
+	return file_sessions_session_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Verdict) GetQuality() Quality {
@@ -1368,7 +1445,7 @@ var File_sessions_session_proto protoreflect.FileDescriptor
 
 const file_sessions_session_proto_rawDesc = "" +
 	"\n" +
-	"\x16sessions/session.proto\x12\x0fmaille.sessions\"\xb9\b\n" +
+	"\x16sessions/session.proto\x12\x0fmaille.sessions\"\xea\b\n" +
 	"\aSession\x12\x10\n" +
 	"\x03sid\x18\x01 \x01(\tR\x03sid\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x12\n" +
@@ -1405,7 +1482,11 @@ const file_sessions_session_proto_rawDesc = "" +
 	"\averdict\x18\x1a \x01(\v2\x18.maille.sessions.VerdictR\averdict\x12(\n" +
 	"\x04legs\x18\x1b \x03(\v2\x14.maille.sessions.LegR\x04legs\x12\x1b\n" +
 	"\tuser_name\x18\x1d \x01(\tR\buserName\x12\x14\n" +
-	"\x05title\x18\x1e \x01(\tR\x05title\"\xf4\x01\n" +
+	"\x05title\x18\x1e \x01(\tR\x05title\x12/\n" +
+	"\x06ending\x18( \x01(\v2\x17.maille.sessions.EndingR\x06ending\"2\n" +
+	"\x06Ending\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\x12\x14\n" +
+	"\x05crash\x18\x02 \x01(\bR\x05crash\"\xf4\x01\n" +
 	"\x06Client\x12\x10\n" +
 	"\x03sdk\x18\x01 \x01(\tR\x03sdk\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x1a\n" +
@@ -1420,11 +1501,12 @@ const file_sessions_session_proto_rawDesc = "" +
 	"\bJoinStep\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1f\n" +
 	"\vduration_ms\x18\x02 \x01(\rR\n" +
-	"durationMs\"L\n" +
+	"durationMs\"`\n" +
 	"\x05Event\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xbf\x02\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\x12\x12\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\"\xe6\x02\n" +
 	"\x03Leg\x12\x19\n" +
 	"\bstart_ms\x18\x01 \x01(\x03R\astartMs\x12\x15\n" +
 	"\x06end_ms\x18\x02 \x01(\x03R\x05endMs\x12\x12\n" +
@@ -1438,7 +1520,8 @@ const file_sessions_session_proto_rawDesc = "" +
 	"\fleave_reason\x18\t \x01(\tR\vleaveReason\x12!\n" +
 	"\fdtls_version\x18\n" +
 	" \x01(\tR\vdtlsVersion\x12!\n" +
-	"\fkey_exchange\x18\v \x01(\tR\vkeyExchange\"\xc3\b\n" +
+	"\fkey_exchange\x18\v \x01(\tR\vkeyExchange\x12%\n" +
+	"\x0eplacement_text\x18\x0f \x01(\tR\rplacementText\"\xc3\b\n" +
 	"\x06Sample\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x1f\n" +
 	"\vduration_ms\x18\x02 \x01(\rR\n" +
@@ -1527,43 +1610,45 @@ func file_sessions_session_proto_rawDescGZIP() []byte {
 }
 
 var file_sessions_session_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_sessions_session_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_sessions_session_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_sessions_session_proto_goTypes = []any{
 	(Quality)(0),     // 0: maille.sessions.Quality
 	(Cause)(0),       // 1: maille.sessions.Cause
 	(*Session)(nil),  // 2: maille.sessions.Session
-	(*Client)(nil),   // 3: maille.sessions.Client
-	(*JoinStep)(nil), // 4: maille.sessions.JoinStep
-	(*Event)(nil),    // 5: maille.sessions.Event
-	(*Leg)(nil),      // 6: maille.sessions.Leg
-	(*Sample)(nil),   // 7: maille.sessions.Sample
-	(*Totals)(nil),   // 8: maille.sessions.Totals
-	(*Finding)(nil),  // 9: maille.sessions.Finding
-	(*Span)(nil),     // 10: maille.sessions.Span
-	(*Verdict)(nil),  // 11: maille.sessions.Verdict
+	(*Ending)(nil),   // 3: maille.sessions.Ending
+	(*Client)(nil),   // 4: maille.sessions.Client
+	(*JoinStep)(nil), // 5: maille.sessions.JoinStep
+	(*Event)(nil),    // 6: maille.sessions.Event
+	(*Leg)(nil),      // 7: maille.sessions.Leg
+	(*Sample)(nil),   // 8: maille.sessions.Sample
+	(*Totals)(nil),   // 9: maille.sessions.Totals
+	(*Finding)(nil),  // 10: maille.sessions.Finding
+	(*Span)(nil),     // 11: maille.sessions.Span
+	(*Verdict)(nil),  // 12: maille.sessions.Verdict
 }
 var file_sessions_session_proto_depIdxs = []int32{
-	3,  // 0: maille.sessions.Session.client:type_name -> maille.sessions.Client
-	4,  // 1: maille.sessions.Session.join_steps:type_name -> maille.sessions.JoinStep
-	5,  // 2: maille.sessions.Session.events:type_name -> maille.sessions.Event
-	8,  // 3: maille.sessions.Session.totals:type_name -> maille.sessions.Totals
-	9,  // 4: maille.sessions.Session.findings:type_name -> maille.sessions.Finding
-	10, // 5: maille.sessions.Session.timeline:type_name -> maille.sessions.Span
-	11, // 6: maille.sessions.Session.verdict:type_name -> maille.sessions.Verdict
-	6,  // 7: maille.sessions.Session.legs:type_name -> maille.sessions.Leg
-	0,  // 8: maille.sessions.Sample.quality:type_name -> maille.sessions.Quality
-	1,  // 9: maille.sessions.Sample.cause:type_name -> maille.sessions.Cause
-	1,  // 10: maille.sessions.Finding.cause:type_name -> maille.sessions.Cause
-	7,  // 11: maille.sessions.Finding.worst:type_name -> maille.sessions.Sample
-	0,  // 12: maille.sessions.Span.quality:type_name -> maille.sessions.Quality
-	1,  // 13: maille.sessions.Span.cause:type_name -> maille.sessions.Cause
-	0,  // 14: maille.sessions.Verdict.quality:type_name -> maille.sessions.Quality
-	1,  // 15: maille.sessions.Verdict.cause:type_name -> maille.sessions.Cause
-	16, // [16:16] is the sub-list for method output_type
-	16, // [16:16] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	4,  // 0: maille.sessions.Session.client:type_name -> maille.sessions.Client
+	5,  // 1: maille.sessions.Session.join_steps:type_name -> maille.sessions.JoinStep
+	6,  // 2: maille.sessions.Session.events:type_name -> maille.sessions.Event
+	9,  // 3: maille.sessions.Session.totals:type_name -> maille.sessions.Totals
+	10, // 4: maille.sessions.Session.findings:type_name -> maille.sessions.Finding
+	11, // 5: maille.sessions.Session.timeline:type_name -> maille.sessions.Span
+	12, // 6: maille.sessions.Session.verdict:type_name -> maille.sessions.Verdict
+	7,  // 7: maille.sessions.Session.legs:type_name -> maille.sessions.Leg
+	3,  // 8: maille.sessions.Session.ending:type_name -> maille.sessions.Ending
+	0,  // 9: maille.sessions.Sample.quality:type_name -> maille.sessions.Quality
+	1,  // 10: maille.sessions.Sample.cause:type_name -> maille.sessions.Cause
+	1,  // 11: maille.sessions.Finding.cause:type_name -> maille.sessions.Cause
+	8,  // 12: maille.sessions.Finding.worst:type_name -> maille.sessions.Sample
+	0,  // 13: maille.sessions.Span.quality:type_name -> maille.sessions.Quality
+	1,  // 14: maille.sessions.Span.cause:type_name -> maille.sessions.Cause
+	0,  // 15: maille.sessions.Verdict.quality:type_name -> maille.sessions.Quality
+	1,  // 16: maille.sessions.Verdict.cause:type_name -> maille.sessions.Cause
+	17, // [17:17] is the sub-list for method output_type
+	17, // [17:17] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_sessions_session_proto_init() }
@@ -1577,7 +1662,7 @@ func file_sessions_session_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sessions_session_proto_rawDesc), len(file_sessions_session_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

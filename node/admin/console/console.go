@@ -43,6 +43,7 @@ const (
 // Admin is the part of the admin service that the console uses. It checks the caller's credential.
 type Admin interface {
 	Status(context.Context, *adminpb.StatusRequest) (*adminpb.StatusResponse, error)
+	Trends(context.Context, *adminpb.TrendsRequest) (*adminpb.Trends, error)
 	RoomShow(context.Context, *adminpb.RoomShowRequest) (*adminpb.RoomShowResponse, error)
 	Explain(context.Context, *adminpb.ExplainRequest) (*adminpb.ExplainResponse, error)
 	Drain(context.Context, *adminpb.DrainRequest) (*adminpb.DrainResponse, error)
@@ -54,14 +55,30 @@ type Admin interface {
 	Usage(context.Context, *adminpb.UsageRequest) (*adminpb.UsageResponse, error)
 }
 
-// Handler serves the page at / and its assets and data under /console/. meeting is the URL of a meeting page for the
-// console to link to; empty means no link.
-func Handler(admin Admin, meeting string) http.Handler {
-	index := pageHTML
-	if meeting != "" {
-		index = strings.Replace(index, "<html ", `<html data-meeting="`+html.EscapeString(meeting)+`" `, 1)
+// Options tells the page about the node that serves it.
+type Options struct {
+	// MeetingPage is the URL of a meeting page for the console to link to; empty means no link.
+	MeetingPage string
+	// History and Meetings say whether the session history and the meeting service are on. The console hides the tabs of
+	// a feature that is off.
+	History, Meetings bool
+}
+
+// attributes returns the options as attributes of the page's root element.
+func (o Options) attributes() string {
+	var features []string
+	if o.History {
+		features = append(features, "history")
 	}
-	page := assets.NewPage(index, "/console/")
+	if o.Meetings {
+		features = append(features, "meetings")
+	}
+	return `data-meeting="` + html.EscapeString(o.MeetingPage) + `" data-features="` + strings.Join(features, " ") + `"`
+}
+
+// Handler serves the page at / and its assets and data under /console/.
+func Handler(admin Admin, o Options) http.Handler {
+	page := assets.NewPage(strings.Replace(pageHTML, "<html ", "<html "+o.attributes()+" ", 1), "/console/")
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) {
 		withHashes := strings.Replace(policy, "script-src 'self'", "script-src 'self'"+page.ScriptHashes, 1)
@@ -75,6 +92,9 @@ func Handler(admin Admin, meeting string) http.Handler {
 			FindRoom: r.FormValue("find"), MostRooms: maxRooms,
 			Summary: r.FormValue("summary") != "", LinksOf: r.FormValue("links_of"),
 		})
+	})
+	mux.HandleFunc("GET /console/trends", func(w http.ResponseWriter, r *http.Request) {
+		callAdmin(w, r, admin.Trends, new(adminpb.TrendsRequest))
 	})
 	mux.HandleFunc("GET /console/room", func(w http.ResponseWriter, r *http.Request) {
 		callAdmin(w, r, admin.RoomShow, &adminpb.RoomShowRequest{Room: r.FormValue("room")})

@@ -32,6 +32,10 @@ func (*fakeAdmin) Status(_ context.Context, req *adminpb.StatusRequest) (*adminp
 	return &adminpb.StatusResponse{Self: "paris", RestartRisk: "lyon is missing"}, nil
 }
 
+func (*fakeAdmin) Trends(context.Context, *adminpb.TrendsRequest) (*adminpb.Trends, error) {
+	return &adminpb.Trends{Samples: []*adminpb.TrendSample{{TimeMs: 9}}}, nil
+}
+
 func (*fakeAdmin) RoomShow(_ context.Context, req *adminpb.RoomShowRequest) (*adminpb.RoomShowResponse, error) {
 	if req.Room != "a&b=c" {
 		return nil, status.Errorf(codes.NotFound, "no room named %q", req.Room)
@@ -63,7 +67,7 @@ func ask(h http.Handler, method, target, body string, headers ...string) (code i
 }
 
 func TestData(t *testing.T) {
-	h := Handler(&fakeAdmin{}, "")
+	h := Handler(&fakeAdmin{}, Options{})
 	for _, tt := range []struct {
 		path string
 		code int
@@ -75,6 +79,7 @@ func TestData(t *testing.T) {
 		{"/console/status", 200, `"restart_risk": "lyon is missing"`},
 		{"/console/status?summary=1&links_of=lyon", 200, `"node": "lyon"`},
 		{"/console/room?room=a%26b%3Dc", 200, `"name": "a&b=c"`},
+		{"/console/trends", 200, `"time_ms": "9"`},
 		{"/console/room?room=other", 404, `{"error": "no room named \"other\""}`},
 		{"/console/explain?room=standup&region=lyon", 200, `"node": "standup lyon"`},
 		{`/console/sessions?q={"since_ms":7}`, 200, `"start_ms": "7"`},
@@ -92,7 +97,7 @@ func TestData(t *testing.T) {
 // A page from another site can neither read nor change anything, even if its domain resolves to this machine.
 func TestOtherPagesAreRefused(t *testing.T) {
 	admin := &fakeAdmin{}
-	h := Handler(admin, "")
+	h := Handler(admin, Options{})
 	for host, want := range map[string]int{
 		"127.0.0.1:6789": 200, "localhost:6789": 200, "LOCALHOST": 200, "[::1]:6789": 200, "[::1]": 200, "192.0.2.7": 200,
 		"evil.example:6789": 421, "localhost.evil.example": 421, "127.0.0.1.evil.example:6789": 421, "": 421,
@@ -163,9 +168,17 @@ func TestPageAvoidsHTMLInjectionAndExternalResources(t *testing.T) {
 
 // The meeting page of maille dev links to the console from another port.
 func TestLinkFromAnotherPage(t *testing.T) {
-	code, text := ask(Handler(&fakeAdmin{}, ""), http.MethodGet, "http://127.0.0.1:6789/", "",
+	code, text := ask(Handler(&fakeAdmin{}, Options{}), http.MethodGet, "http://127.0.0.1:6789/", "",
 		"Sec-Fetch-Site", "same-site", "Sec-Fetch-Mode", "navigate")
 	if code != 200 {
 		t.Errorf("%d %s", code, text)
+	}
+}
+
+func TestPageNamesTheFeaturesThatAreOn(t *testing.T) {
+	for want, o := range map[string]Options{"": {}, "history": {History: true}, "history meetings": {History: true, Meetings: true}} {
+		if _, text := ask(Handler(&fakeAdmin{}, o), http.MethodGet, "http://127.0.0.1:6789/", ""); !strings.Contains(text, `data-features="`+want+`"`) {
+			t.Errorf("%+v: %.200s", o, text)
+		}
 	}
 }

@@ -53,10 +53,18 @@ func (d *Desk) known(ctx context.Context, q *pb.ListRequest) bool {
 // Label adds the names of users and the titles of meetings. It skips nil.
 func (d *Desk) Label(list ...*pb.Session) {
 	for _, s := range list {
-		if id, ok := directory.MeetingID(s.GetRoom()); ok {
-			s.UserName, s.Title = d.Users.Get(s.User).GetName(), d.Directory.Get(id).GetTitle()
+		if _, ok := directory.MeetingID(s.GetRoom()); ok {
+			s.UserName, s.Title = d.Users.Get(s.User).GetName(), d.Title(s.Room)
 		}
 	}
+}
+
+// Title returns the title of the meeting that a room belongs to, or "".
+func (d *Desk) Title(room string) string {
+	if id, ok := directory.MeetingID(room); ok {
+		return d.Directory.Get(id).GetTitle()
+	}
+	return ""
 }
 
 // calls returns all sessions of an identity or a user.

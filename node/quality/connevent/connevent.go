@@ -58,7 +58,25 @@ type Event struct {
 	// Reason is the name of a DisconnectReason for Ended, that of a ReconnectReason for Resumed, and what the client was
 	// sent for Refused.
 	Reason string
+	// Crash is set for Ended, if a crash has ended the session.
+	Crash Crash
 }
+
+// JoinFailed reports whether the event concludes a join whose client has tried in vain to connect its media.
+func (e Event) JoinFailed() bool {
+	return e.Kind == Ended && !e.Connected && e.Stalled && !e.Join.Reconnect
+}
+
+// Crash says what has crashed. LiveKit's protocol has no reason for that, and calls it STATE_MISMATCH. The values are
+// stored, and must not change.
+type Crash string
+
+const (
+	// Panic is a panic of the session or its room on this node.
+	Panic Crash = "node"
+	// ClientGone means that the client has closed its peer connection without a leave message.
+	ClientGone Crash = "client"
+)
 
 // Steps holds the time at which each step of a join completed, or the zero Time. The first starts at Join.Arrived.
 type Steps struct {

@@ -18,7 +18,7 @@ func TestCrashLosesOneCheckpointInterval(t *testing.T) {
 		n := c.start("paris")
 		run(n.join("ann", "standup"), 13, pb.Cause_UPLINK, "")
 		n.crash()
-		if res := c.start("paris").show("ann"); len(res.Samples) != 11 || res.Session.Live || res.Session.LeaveReason != nodeFailure {
+		if res := c.start("paris").show("ann"); len(res.Samples) != 11 || res.Session.Live || res.Session.LeaveReason != "NODE_FAILURE" {
 			t.Errorf("got %v", res)
 		}
 	})

@@ -85,6 +85,7 @@ func (f *fanOut) page(ctx context.Context, q *pb.ListRequest) (sessions []*pb.Se
 func assemble(parts []*pb.Session) *pb.Session {
 	session := part.Merge(parts)
 	session.Verdict = verdict.Of(session)
+	verdict.Explain(session)
 	return session
 }
 

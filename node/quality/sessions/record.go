@@ -103,6 +103,9 @@ func applyEvent(p *pb.Session, e connevent.Event) {
 	if e.Path.Remote.IsValid() { // the signalling address may be a proxy's, or forged
 		p.Prefix = e.Path.Remote.String()
 	}
+	if e.Crash != "" {
+		addEvent(p, e, verdict.CrashEvent, string(e.Crash))
+	}
 	switch {
 	case e.Kind == connevent.Resumed:
 		p.Resumes++

@@ -10,14 +10,13 @@ import (
 
 	"maille/node/quality/sessions/archive"
 	"maille/node/quality/sessions/part"
+	"maille/node/quality/sessions/verdict"
 	pb "maille/proto/sessions"
 )
 
 const (
 	// Moved is the leave reason of a session that continues on another node.
 	Moved = "MIGRATION"
-	// nodeFailure is the leave reason of a session whose node stopped without recording its end.
-	nodeFailure = "NODE_FAILURE"
 
 	// queueLimit caps the ended sessions of each archive.Series that wait for the disk. It holds all sessions of a full node.
 	queueLimit = 10_000
@@ -166,6 +165,6 @@ func (s *Service) markInterrupted(p *pb.Session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if p.Live && s.recorders[part.Key(p)] == nil {
-		p.Live, p.LeaveReason = false, nodeFailure
+		p.Live, p.LeaveReason = false, verdict.NodeFailure
 	}
 }

@@ -93,7 +93,7 @@ func failedJoin(s *sessionspb.Session) (sessionspb.Cause, string) {
 	case NoDTLS:
 		return sessionspb.Cause_UNKNOWN, "The join failed: " + s.JoinFailure + "."
 	}
-	return sessionspb.Cause_JOIN_REFUSED, "The join was refused: " + s.JoinFailure + "."
+	return sessionspb.Cause_JOIN_REFUSED, "The join was refused: " + reasonText(s.JoinFailure) + "."
 }
 
 func weight(fairMs, poorMs int64) int64 { return fairMs/2 + poorMs }
