@@ -5,8 +5,8 @@ import { until } from "../lib/check.mjs";
 import { nodes } from "../lib/cluster.mjs";
 import { Person } from "../lib/people.mjs";
 import sessionHistory from "./consolehistory.mjs";
+import screens, { CONSOLE } from "./consolescreens.mjs";
 
-const CONSOLE = "http://127.0.0.1:6789/";
 /** The name of a person who tries to be a part of the page. */
 const rude = "<img src=x onerror=alert(1)>";
 
@@ -41,7 +41,7 @@ async function look(ctx) {
   await page.getByRole("button", { name: room, exact: true }).press("Enter");
   await shows(page, "room-body", "everybody is on the node of their region", [[`${rude} ada`, "paris"], ["blaise", "lyon"], ["cleo", "marseille"]]);
   await until("the picture of ada goes to both other nodes", 20, async () => {
-    const text = await page.locator(".tracks > li", { hasText: "ada camera" }).innerText();
+    const text = await page.locator(".tracks > li", { hasText: `${rude} ada camera` }).innerText();
     return (/paris from the publisher/.test(text) && /→ lyon layer/.test(text) && /→ marseille layer/.test(text)) || text;
   });
   await until("every link has a round trip", 20, async () => {
@@ -81,4 +81,5 @@ export default [
   { name: "the console shows who is where, and why", seconds: 60, run: look },
   { name: "a node drains from the console", seconds: 60, run: drain, allow: { reconnects: ["ada"] } },
   sessionHistory,
+  ...screens,
 ];

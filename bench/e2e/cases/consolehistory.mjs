@@ -40,8 +40,9 @@ async function explore(ctx) {
   await page.getByText(/^1 session, newest first/).waitFor();
   await follow(HOSTILE, `${HOSTILE} in ${room}`);
   await follow("Meeting timeline", `Meeting in ${room}`);
+  const adasName = await ctx.people.ada.do(5, (client) => client.room.localParticipant.name);
   const names = await page.locator(".timeline tbody th").allTextContents();
-  assert(names.sort().join() === [HOSTILE, "ada", "blaise", "cleo"].join(), `the timeline's rows are ${names}`);
+  assert(names.sort().join() === [adasName, HOSTILE, "blaise", "cleo"].join(), `the timeline's rows are ${names}`);
   await page.screenshot({ path: path.join(ctx.out, "console-timeline.png") });
 
   await follow("blaise", `blaise in ${room}`);

@@ -49,6 +49,7 @@ addEventListener("hashchange", followAddress);
 addEventListener("keydown", handleShortcut);
 document.addEventListener("visibilitychange", () => document.hidden || overview.refresh());
 
-const { meeting: meetingURL } = document.documentElement.dataset; // only where the mesh runs for a demo
-mount(document.body, () => consolePage(overview, sessions, meetingURL), { escape: spellBidiControls });
+const { meeting, features = "" } = document.documentElement.dataset;
+const options = { meetingURL: meeting, features: features.split(" ") };
+mount(document.body, () => consolePage(overview, sessions, options), { escape: spellBidiControls });
 followAddress();

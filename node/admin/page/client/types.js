@@ -17,6 +17,16 @@
  * @property {boolean} [restricted]
  * @property {boolean} [summary]
  * @property {number} [unhealthy_links]
+ * @property {Cutover} [cutover]
+ *
+ * @typedef {object} Cutover
+ * @property {{share?: number, rooms?: string[], scopes?: string[]}} [rule]
+ * @property {number} [maille_rooms]
+ * @property {number} [livekit_rooms]
+ * @property {number} [split_rooms]
+ * @property {boolean} [livekit_answers]
+ * @property {boolean} [can_turn_off]
+ * @property {string[]} [waiting_for]
  *
  * @typedef {object} NodeStatus
  * @property {string} name
@@ -33,11 +43,17 @@
  * @property {string} [disk_error]
  * @property {string} [restart_risk]
  *
- * @typedef {{name: string, participants?: number, serving?: {nodes?: string[]}[]}} RoomStatus
+ * @typedef {{name: string, title?: string, participants?: number, serving?: {nodes?: string[]}[]}} RoomStatus
  * @typedef {{text: string, urgent?: boolean, node?: string, next?: string, kind?: string}} Problem
- * @typedef {{room?: {sid?: string}}} RoomDetails ui/room.js and state/travel.js read more of it
+ * @typedef {{room?: {sid?: string, title?: string}, nodes?: {participants?: Participant[]}[]}} RoomDetails
+ *   ui/room.js and state/travel.js read more of it
  * @typedef {{identity: string, name?: string, node: string, region: string}} Participant
  * @typedef {{node: string, refused?: string}} Cost ui/room.js reads more of it
+ *
+ * @typedef {{time_ms: Int64, duration_ms?: number}} Interval its time is its end
+ * @typedef {Partial<Record<"participants" | "rooms" | "bits_in" | "bits_out" | "mean_cpu" | "max_cpu", number>>} ClusterLoad
+ * @typedef {Interval & {load?: ClusterLoad, refused_joins?: number, unconnected_joins?: number}} TrendSample
+ * @typedef {{samples?: TrendSample[], unreachable?: string[]}} Trends
  */
 
 /**
@@ -52,8 +68,8 @@
  *   "estimate_kbps" | "layer_wanted" | "layer_sent" | "speaker_loss_permille" | "speaker_congested_percent" |
  *   "audio_gap_permille" | "link_loss_permille" | "link_repaired_permille" | "link_shed_permille" |
  *   "up_congested_percent" | "node_shed_level" | "node_stall_ms" | "node_cpu_percent"} Measurement
- * @typedef {Rating & Partial<Record<Measurement, number>> &
- *   {time_ms: Int64, duration_ms?: number, link_peer?: string, link_down?: boolean}} Sample
+ * @typedef {Rating & Partial<Record<Measurement, number>> & Interval &
+ *   {link_peer?: string, link_down?: boolean}} Sample
  *
  * @typedef {object} Leg a session's stay on one node
  * @property {Int64} start_ms
@@ -64,7 +80,7 @@
  * @property {string} [transport]
  * @property {string} [dtls_version]
  * @property {string} [key_exchange]
- * @property {string} [placement]
+ * @property {string} [placement_text]
  *
  * @typedef {object} Session
  * @property {string} sid
@@ -84,11 +100,11 @@
  * @property {Finding[]} [findings]
  * @property {Leg[]} [legs]
  * @property {{name: string, duration_ms?: number}[]} [join_steps]
- * @property {{time_ms: Int64, name: string, detail?: string}[]} [events]
+ * @property {{time_ms: Int64, text?: string}[]} [events]
  * @property {Record<string, string>} [client]
  * @property {number} [resumes]
  * @property {string} [join_failure]
- * @property {string} [leave_reason]
+ * @property {{text: string, crash?: boolean}} [ending]
  * @property {string} [trace_id]
  *
  * @typedef {object} Network

@@ -4,10 +4,12 @@ import { Store } from "../../../web/page/state/store.js";
 import { NodeError, drain, get } from "../client/api.js";
 import { count, duration } from "./text.js";
 
-/** @import { Problem, RoomDetails, Status } from "../client/types.js" */
+/** @import { Problem, RoomDetails, Status, Trends } from "../client/types.js" */
 
 /** In ms. A large cluster is polled less often, because each poll queries every node. */
 const POLL_INTERVAL = 2000, SUMMARY_INTERVAL = 5000;
+/** In ms. It is the duration of one of their samples. */
+const TRENDS_INTERVAL = 30_000;
 /** In ms from the last letter to the search. */
 const TYPING_TIMEOUT = 200;
 /** In ms: how long the outcome of a command is shown. */
@@ -27,6 +29,8 @@ const OUTCOME_TIMEOUT = 15_000;
  * @property {RoomDetails} [details]
  * @property {Error} [roomFailure]
  * @property {boolean} linksOpen
+ * @property {Trends} [trends]
+ * @property {number} [trendTime] in Unix ms, where their cursor is; by default at the end
  * @property {{text: string, at: number}} [outcome] of the last command
  */
 
@@ -95,6 +99,8 @@ export class Overview extends Store {
   #timer = 0;
   /** Numbers the polls, so that a slow response cannot replace a later one. */
   #polls = 0;
+  /** In Unix ms. */
+  #trendsDue = 0;
 
   /** @param {() => boolean} isVisible polling pauses while it is false, until the next call of refresh */
   constructor(isVisible) {
@@ -119,12 +125,21 @@ export class Overview extends Store {
     clearTimeout(this.#timer);
     const turn = ++this.#polls, { find, node, room } = this.state;
     if (!this.#started) return;
-    const [status, details] = await Promise.allSettled([
+    const poll = Promise.allSettled([
       get("status", { find, summary: "1", links_of: node ?? "" }), room === null ? undefined : get("room", { room }),
     ]);
+    this.#refreshTrends();
+    const [status, details] = await poll;
     if (turn !== this.#polls) return;
     this.update(polled, status, details, Date.now());
     if (this.#isVisible()) this.#refreshIn(this.state.status?.summary ? SUMMARY_INTERVAL : POLL_INTERVAL);
+  }
+
+  /** A failure keeps the last trends, and the next poll retries. The verdict says if the node does not respond. */
+  async #refreshTrends() {
+    if (Date.now() < this.#trendsDue) return;
+    this.#trendsDue = Date.now() + TRENDS_INTERVAL;
+    await get("trends", {}).then((trends) => this.set({ trends }), () => { this.#trendsDue = 0; });
   }
 
   /** @param {number} ms */

@@ -1,6 +1,7 @@
 // @ts-check
 // The query behind each view of the session history.
 import { listSessions, query } from "../client/api.js";
+import { addNames } from "./names.js";
 
 /** @import { Coverage, Meeting, Network, Sample, Session, User } from "../client/types.js" */
 
@@ -35,13 +36,22 @@ export const PERIODS = [
   { value: "all", label: "All history", hours: Infinity },
 ];
 
+/**
+ * @template {Partial<SessionList> & SessionReport} Found
+ * @param {Found} found
+ */
+async function withNames(found) {
+  await addNames(found.session ? [found.session] : found.sessions ?? [], found.samples);
+  return found;
+}
+
 /** @type {Map<string | undefined, Route>} by the parameter "view" */
 export const ROUTES = new Map(Object.entries(/** @satisfies {Record<Result["view"], Route>} */ ({
   sessions: {
     title: "Sessions", fields: ["identity", "room", "network", "period", "poor"], period: "7d",
     load: ({ identity, room, network, poor, page }, since) => listSessions({
       identity, room, prefix: network?.trim(), since_ms: since, poor_only: Boolean(poor), page_token: page,
-    }, ROW_LIMIT),
+    }, ROW_LIMIT).then(withNames),
   },
   networks: {
     title: "Worst networks", fields: ["period"], period: "24h",
@@ -50,9 +60,11 @@ export const ROUTES = new Map(Object.entries(/** @satisfies {Record<Result["view
   meeting: {
     title: "Meeting", fields: [], tab: "sessions",
     load: async ({ room, room_sid }) =>
-      (room ? listSessions({ room, room_sid }, MEETING_SESSION_LIMIT) : { sessions: [] }),
+      (room ? listSessions({ room, room_sid }, MEETING_SESSION_LIMIT).then(withNames) : { sessions: [] }),
   },
-  session: { title: "Session", fields: [], tab: "sessions", load: ({ sid }) => query("session", { sid }) },
+  session: {
+    title: "Session", fields: [], tab: "sessions", load: ({ sid }) => query("session", { sid }).then(withNames),
+  },
   users: {
     title: "Users and meetings", fields: ["text"],
     load: async ({ text }) => (text ? query("search", { text }) : {}),

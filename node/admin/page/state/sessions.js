@@ -2,9 +2,9 @@
 // Grades sessions, and groups those of a meeting by participant.
 import { number } from "./text.js";
 
-/** @import { Grade, Rating, Sample, Session } from "../client/types.js" */
+/** @import { Grade, Interval, Rating, Sample, Session } from "../client/types.js" */
 
-/** @typedef {{identity: string, sessions: Session[], worst: Session}} Attendee */
+/** @typedef {{identity: string, name: string, sessions: Session[], worst: Session}} Attendee */
 
 /** The grades of a session, best first. Each has its own symbol, so that none depends on colour. */
 export const GRADES = { UNRATED: "○ Not rated", GOOD: "● Good", FAIR: "▲ Fair", POOR: "■ Poor", FAILED: "✕ Failed" };
@@ -45,7 +45,7 @@ const worstFirst = (a, b) => severity(b) - severity(a) || number(b.totals?.poor_
 export const ORDERS = new Map(/** @type {[string, (a: Attendee, b: Attendee) => number][]} */ ([
   ["quality", (a, b) => worstFirst(a.worst, b.worst)],
   ["arrival", () => 0],
-  ["name", (a, b) => a.identity.localeCompare(b.identity, undefined, { numeric: true })],
+  ["name", (a, b) => a.name.localeCompare(b.name, undefined, { numeric: true })],
 ]));
 
 /**
@@ -66,7 +66,10 @@ function groupBy(items, keyOf) {
  */
 export const attendeesOf = (all) =>
   groupBy(all.toSorted((a, b) => number(a.start_ms) - number(b.start_ms)), ({ identity }) => identity ?? "")
-    .map(([identity, sessions]) => ({ identity, sessions, worst: sessions.toSorted(worstFirst)[0] }));
+    .map(([identity, sessions]) => ({
+      identity, sessions, name: sessions.findLast((s) => s.user_name)?.user_name ?? identity,
+      worst: sessions.toSorted(worstFirst)[0],
+    }));
 
 /**
  * Groups the attendees with a poor or failed session by its cause, the commonest first.
@@ -79,12 +82,12 @@ export function affectedByCause(attendees) {
 
 /**
  * A sample describes the interval that ends at its time.
- * @param {Sample} sample
+ * @param {Interval} sample
  */
 export const startOf = (sample) => number(sample.time_ms) - number(sample.duration_ms);
 
 /**
- * @param {Sample[]} samples oldest first
+ * @param {Interval[]} samples oldest first
  * @param {number} time in Unix ms
  */
 export const sampleIndexAt = (samples, time) => Math.max(samples.findLastIndex((s) => startOf(s) <= time), 0);

@@ -7,18 +7,23 @@ import { needAttention } from "../state/nodes.js";
 import { Overview, verdictOf } from "../state/overview.js";
 import * as format from "../state/text.js";
 import { crossings, trees } from "../state/travel.js";
-import { stepPath } from "../ui/charts.js";
+import { stepPath } from "../ui/chart.js";
 import { historyView } from "../ui/history.js";
 import { regionTable } from "../ui/nodes.js";
+import { consolePage } from "../ui/page.js";
 import { scaleOf } from "../ui/timeline.js";
 import { spellBidiControls } from "../ui/widgets.js";
 
 globalThis.sessionStorage = { getItem: () => null };
 
+/** What the node answers for the trends, outside the queue of responses. */
+let trends = () => ({});
+
 /** Queues the node's responses: each is a body, a Response, an Error, or the promise of a body. Returns the URLs. */
 function respond(...responses) {
   const requests = [];
   globalThis.fetch = async (url) => {
+    if (url.startsWith("/console/trends")) return Response.json(trends());
     requests.push(new URL(url, "http://localhost"));
     const response = await responses.shift();
     if (response instanceof Error) throw response;
@@ -165,4 +170,104 @@ test("a chart draws neither an unknown value as zero, nor a line through a time 
     .map(([seconds, rtt]) => ({ time_ms: String(seconds * 1000), duration_ms: 5000, rtt_ms: rtt }));
   const path = (field) => stepPath(samples, (sample) => sample[field], scaleOf([{ end_ms: "50000" }]), 100);
   assert.deepEqual([path("rtt_ms"), path("link_rtt_ms")], ["M0 80H10V0H20M30 50H40M90 50H100", ""]);
+});
+
+/** Returns the texts of the whole console. */
+const page = (overview, features = ["history", "meetings"], sessions = new SessionHistory()) =>
+  text(consolePage(overview, sessions, { features }));
+
+const includes = (shown, ...parts) => parts.forEach((part) => assert.ok(shown.includes(part), `no "${part}" in ${shown}`));
+
+/** Returns an overview after its first poll, and the trends that come with it. */
+async function overviewOf(status, room = null, details = {}) {
+  const overview = new Overview(() => false);
+  respond(status, details);
+  await overview.start(room);
+  await new Promise((resolve) => { setTimeout(resolve); });
+  return overview;
+}
+
+test("the tabs of features that are off are hidden, unless a link has opened one", async () => {
+  const overview = await overviewOf({}, "standup", { room: { sid: "RM_1" } }), sessions = new SessionHistory();
+  includes(page(overview), "maille|Overview|Sessions|Networks|Users|Usage|", "Quality timeline");
+  includes(page(overview, ["history"]), "maille|Overview|Sessions|Networks|Usage|");
+  includes(page(overview, []), "maille|Overview|Usage|");
+  assert.ok(!page(overview, []).includes("Quality timeline"));
+  await sessions.show({ view: "users" });
+  includes(page(overview, [], sessions), "maille|Overview|Users|Usage|");
+});
+
+test("the overview shows titles and names, each with its ID", async () => {
+  const room = { name: "meet-1", title: "Budget", sid: "RM_1" };
+  const tracks = [{ sid: "TR_1", identity: "u-7", source: "camera", origin: "paris" }];
+  const nodes = [{ node: "paris", participants: [{ identity: "u-7", name: "Ada" }], tracks }];
+  const shown = page(await overviewOf({ rooms: [room, { name: "standup" }] }, room.name, { room, nodes }));
+  includes(shown, "Served by|Budget| meet-1|", "|standup|", "Budget| meet-1| |Close", "Ada| u-7|paris", "Ada| u-7| camera");
+});
+
+test("the history names users, and those who are still in their room", async () => {
+  const session = (identity, more) => ({ sid: identity, identity, room: "meet-1", room_sid: "RM_1", title: "Budget", ...more });
+  const blamed = { quality: "POOR", cause: "SPEAKER_UPLINK", culprit: "g-1", text: "Degraded media from g-1." };
+  const all = [session("u-7", { user_name: "Ada", verdict: blamed }), session("g-1", { live: true }), session("g-2")];
+  const room = { room: { sid: "RM_1" }, nodes: [{ participants: [{ identity: "g-1", name: "$& Bob" }] }] };
+  const sessions = new SessionHistory();
+  const shown = async (params, ...responses) => {
+    respond(...responses);
+    await sessions.show(params);
+    return text(historyView(sessions, sessions.state.route));
+  };
+  const meeting = { view: "meeting", room: "meet-1" };
+  includes(await shown(meeting, { sessions: all }, room),
+    "Budget|Refresh", "Room meet-1", "Ada|■ Poor|Speaker's uplink: $& Bob (g-1)|$& Bob|○ Not rated|g-2");
+  includes(await shown({ view: "sessions" }, { sessions: all }, room), "Degraded media from $& Bob (g-1).|$& Bob|Budget");
+  includes(await shown({ view: "session" }, { session: all[1] }, room), "$& Bob in Budget", "Identity|g-1|Room|meet-1");
+  includes(await shown(meeting, { sessions: all }, { ...room, room: { sid: "RM_2" } }), "|g-1|○ Not rated");
+  includes(await shown(meeting, { sessions: all }, new TypeError()), "|g-1|○ Not rated");
+});
+
+test("a crash is called a crash in every view, and no view shows a code", async () => {
+  const session = {
+    sid: "PA_1", identity: "ada", room: "standup", leave_reason: "STATE_MISMATCH",
+    ending: { text: "The client crashed.", crash: true },
+    events: [{ time_ms: "1", name: "resume", detail: "RR_UNKNOWN", text: "Reconnected" }],
+  };
+  for (const view of ["sessions", "meeting", "session"]) {
+    const sessions = new SessionHistory();
+    respond({ session, sessions: [session] });
+    await sessions.show({ view, room: "standup" });
+    const shown = text(historyView(sessions, sessions.state.route));
+    includes(shown, "The client crashed.");
+    assert.doesNotMatch(shown, /[A-Z]_[A-Z]/);
+  }
+});
+
+test("the trends come with the first poll, then every 30 s, and their cursor stays at its time", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"], now: 1e6 });
+  let requests = 0;
+  const sample = (n, participants, more) => ({ time_ms: String(n * 30_000), duration_ms: 30_000, load: { participants }, ...more });
+  const load = { participants: 20_000, rooms: 3, bits_out: 48.2e9, bits_in: 2.5e6, mean_cpu: 0.4, max_cpu: 0.93 };
+  const samples = [sample(1, 5, { refused_joins: 2 }), sample(2, 6, { unconnected_joins: 1 }), sample(3, 0, { load })];
+  trends = () => ({ samples: samples.slice(requests++), unreachable: ["lyon"] });
+  t.after(() => { trends = () => ({}); });
+  const overview = await overviewOf({});
+  includes(page(overview), "Connected |20,000", "Open |3", "Out |48.2 Gbit/s|In |2.5 Mbit/s", "Mean |40 %|Busiest node |93 %",
+    "3 in all", "failed joins of 1 node");
+  overview.set({ trendTime: 30_000 });
+  for (const [ms, want] of [[29_000, 1], [1000, 2]]) {
+    t.mock.timers.tick(ms);
+    respond({});
+    await overview.refresh();
+    await new Promise((resolve) => { setTimeout(resolve); });
+    assert.equal(requests, want);
+    includes(page(overview), "Connected |6|", "No media |1");
+  }
+});
+
+test("during a switch, the overview counts the rooms on each side", async () => {
+  const cutover = { rule: { share: 50, scopes: ["meet"] }, maille_rooms: 7, livekit_rooms: 9, livekit_answers: true };
+  includes(page(await overviewOf({ cutover: { ...cutover, waiting_for: ["9 rooms to end"] } })),
+    "Rooms on maille|7|Rooms on LiveKit|9|New rooms for maille|50 %| and scope meet|Keep LiveKit running. The switch waits for 9 rooms to end.");
+  includes(page(await overviewOf({ cutover: { can_turn_off: true, split_rooms: 1 } })),
+    "not responding|Rooms on both sides|1", "LiveKit can be turned off.");
+  assert.ok(!page(await overviewOf({})).includes("LiveKit"));
 });

@@ -7,7 +7,13 @@ import { count, milliseconds, percent, rate } from "../state/text.js";
 /** Up to so many nodes there is room for the people of each, and for the figures of all links. */
 const FEW = 5, TOLD = 3;
 /** Half axes of the ring and what is left around it, in px before the drawing is scaled. */
-const ring = (nodes) => (nodes <= FEW ? { wide: 205, high: 130, side: 58, above: 58 } : { wide: 175, high: 190, side: 88, above: 30 });
+const ring = (nodes) => (nodes <= FEW ? { wide: 205, high: 130, side: 68, above: 58 } : { wide: 175, high: 190, side: 160, above: 30 });
+
+/** The characters of a name that fit beside the ring. */
+const NAME_LIMIT = 14;
+
+/** Keeps the end of a long name too, in which the nodes of one region differ. */
+const shorten = (name) => (name.length <= NAME_LIMIT ? name : `${name.slice(0, NAME_LIMIT - 4)}…${name.slice(-3)}`);
 
 const traffic = (c) => [c.video && `${c.video} video`, c.audio && `${c.audio} audio`].filter(Boolean).join(", ");
 
@@ -54,11 +60,11 @@ function spot(n, { x, y, angle }, { radius, few, chosen, choose }) {
   const inside = few ? [h("text", { x, y: y - 2, class: "people" }, n.participants ?? 0), h("text", { x, y: y + 14, class: "small" }, n.participants === 1 ? "user" : "users")] : null;
   const left = Math.cos(angle) < -0.01, away = radius + 8;
   const name = few
-    ? h("text", { x, y: y + (Math.sin(angle) < -0.1 ? -radius - 10 : radius + 20), class: "name" }, n.name)
+    ? h("text", { x, y: y + (Math.sin(angle) < -0.1 ? -radius - 10 : radius + 20), class: "name" }, shorten(n.name))
     : h("text", {
       class: Math.abs(Math.cos(angle)) < 0.01 ? "name" : left ? "name end" : "name start",
       x: x + away * Math.cos(angle), y: y + away * Math.sin(angle) + 4,
-    }, n.name);
+    }, shorten(n.name));
   return h("g", { key: `node ${n.name}`, class: `node ${toneOf(n)}${chosen ? " chosen" : ""}`, onclick: () => choose(n.name) },
-    h("circle", { cx: x, cy: y, r: radius }), inside, name);
+    h("title", {}, n.name), h("circle", { cx: x, cy: y, r: radius }), inside, name);
 }

@@ -31,7 +31,7 @@ export function meetingView({ sessions, coverage, next }, { room, order: wanted 
   const orders = [...ORDERS.keys()], order = orders.find((name) => name === wanted) ?? orders[0];
   const columns = ["Participant", "Node", timeAxis(scale, 4), "Quality", "Cause"];
   return {
-    title: `Meeting in ${room}`,
+    title: sessions[0].title ?? `Meeting in ${room}`,
     body: [
       coverageNotices(coverage),
       next && notice(`Only the newest ${sessions.length} sessions are shown.`),
@@ -65,24 +65,26 @@ function summary(sessions, attendees, { from, to }) {
     "Poor time": percent(total("poor_ms") / Math.max(total("sampled_ms"), 1)),
     "Main causes": causes.length > 0 && h("ul", {}, causes.slice(0, CAUSE_LIMIT).map(([text, group]) =>
       h("li", {}, text, h("small", {}, ` ${count(group.length, "participant")}`)))),
-  }));
+  }), sessions[0].title && h("p", { class: "small" }, `Room ${sessions[0].room}`));
 }
 
 /**
  * @param {Attendee} attendee
  * @param {Scale} scale
  */
-function row({ identity, sessions, worst }, scale) {
+function row({ identity, name, sessions, worst }, scale) {
   const nodes = [...new Set(sessions.flatMap((s) => (s.legs ?? [s]).map(({ node }) => node)))].join(", ");
+  const crash = sessions.find(({ ending }) => ending?.crash)?.ending?.text;
   // The name links to the worst session, so a row with one session needs no second tab stop.
   const bars = sessions.map((s) => h("a", {
     href: addressOf({ view: "session", sid: s.sid }), tabindex: sessions.length > 1 ? 0 : -1,
     "aria-label": `${dateTime(s.start_ms)}: ${s.verdict?.text}`,
   }, qualityBlocks(s, scale)));
   return h("tr", { key: identity },
-    h("th", { scope: "row", title: identity }, viewLink("session", { sid: worst.sid }, identity || worst.sid)),
+    h("th", { scope: "row", title: identity }, viewLink("session", { sid: worst.sid }, name || worst.sid)),
     h("td", { title: nodes }, nodes),
     h("td", {}, h("svg", { class: "bar" }, bars)),
     h("td", {}, badge(gradeOf(worst))),
-    h("td", { title: worst.verdict?.text }, causeText(worst.verdict)));
+    h("td", { title: [crash, worst.verdict?.text].filter(Boolean).join(" ") },
+      crash && [h("strong", { class: "crash" }, crash), " "], causeText(worst.verdict)));
 }

@@ -51,7 +51,7 @@ export function meshSections(overview, status) {
       h("div", { id: "map" }, mesh.body),
       h("details", { id: "links", open: overview.state.linksOpen, ontoggle },
         h("summary", { id: "links-title" }, linkList.title),
-        h("div", { id: "link-table", class: "wide" }, linkList.body))),
+        h("div", { id: "link-table", class: "wide", tabindex: 0 }, linkList.body))),
     h("section", { "aria-labelledby": "nodes-title" },
       h("h2", { id: "nodes-title" }, nodeList.title),
       h("div", { id: "nodes", class: "wide" }, nodeList.body)));

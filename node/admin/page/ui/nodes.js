@@ -1,12 +1,11 @@
 // @ts-check
 // The tables of nodes and of regions.
-import { h } from "../../../web/page/ui/elements.js";
 import { button } from "../../../web/page/ui/widgets.js";
 import { BUSY, condition, regionsOf, responds, toneOf } from "../state/nodes.js";
 import { toggleRegion } from "../state/overview.js";
 import { duration, number, percent } from "../state/text.js";
 import { confirmDrain } from "./dialogs.js";
-import { rowToggle, table, tag } from "./widgets.js";
+import { aside, rowToggle, table, tag } from "./widgets.js";
 
 /** @import { NodeStatus } from "../client/types.js" */
 /** @import { Overview } from "../state/overview.js" */
@@ -18,7 +17,7 @@ const TONE_MARKS = { down: "■ ", poor: "▲ ", good: "" };
 const cpuCell = (cpu) => (number(cpu) > BUSY ? tag("poor", percent(cpu)) : percent(cpu));
 
 /** @param {number} [bits] */
-const megabits = (bits) => (number(bits) / 1e6).toFixed(1);
+const megabits = (bits) => (number(bits) / 1e6).toFixed(number(bits) < 1e8 ? 1 : 0);
 
 /**
  * @param {Overview} overview
@@ -47,9 +46,9 @@ function nodeRow(overview, node) {
     cells: [
       [
         rowToggle(name, selected, () => overview.toggleNode(name)),
-        !name.startsWith(region) && h("small", {}, ` ${region}`),
+        !name.startsWith(region) && aside(region),
       ],
-      [tag(toneOf(node), state), raft !== "none" && h("small", {}, ` ${raft}`)],
+      [tag(toneOf(node), state), raft !== "none" && aside(raft)],
       ...live,
     ],
   };

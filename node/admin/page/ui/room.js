@@ -1,8 +1,9 @@
 // One room: its people, and the way of each track.
 import { h } from "../../../web/page/ui/elements.js";
+import { namesIn } from "../state/names.js";
 import { bytes, count, number, rate } from "../state/text.js";
 import { trees } from "../state/travel.js";
-import { table } from "./widgets.js";
+import { aside, table } from "./widgets.js";
 
 /** Tracks that are drawn at once. A meeting of 150 people can have 300; maille room show prints all. */
 const MOST = 200;
@@ -12,14 +13,14 @@ const heard = (room) => (room.loudest === undefined ? null : room.loudest === 0 
 export function view(shown, why) {
   const room = shown.room ?? {}, nodes = shown.nodes ?? [];
   const people = nodes.flatMap((n) => (n.participants ?? []).map((p) => ({ ...p, node: n.node, region: n.region })));
-  const tracks = trees(shown);
+  const tracks = trees(shown), names = namesIn(shown);
   return [
     h("p", {}, [count(people.length, "participant"), `on ${count(nodes.length, "node")}`, heard(room), room.unrecorded && "not yet committed to the cluster state"].filter(Boolean).join(" · ")),
     (shown.unreachable ?? []).map((n) => h("p", { key: `gone ${n}`, class: "tag down" }, `${n} is not responding: its participants and tracks are not shown`)),
     h("div", { class: "wide" }, table(["Participant", "Node", "State", "#Published", "#Subscribed", "#Downlink", "DTLS", "Key exchange", "Placement"], people.map((p) => ({
       key: p.sid,
       cells: [
-        [p.name || p.identity, p.name && p.name !== p.identity && h("small", {}, ` ${p.identity}`)],
+        [names.get(p.identity) ?? p.identity, names.has(p.identity) && aside(p.identity)],
         p.node, p.state, number(p.published), number(p.subscribed),
         [number(p.estimate_bps) > 0 ? rate(number(p.estimate_bps)) : "–", p.short && h("span", { class: "tag poor" }, " insufficient")],
         p.dtls_version ?? "–", p.key_exchange ?? "–",
@@ -29,7 +30,7 @@ export function view(shown, why) {
     h("h3", {}, "Track routes"),
     tracks.length === 0 && h("p", {}, "No tracks are published."),
     h("ul", { class: "tracks" }, tracks.slice(0, MOST).map(({ track, next }) =>
-      h("li", { key: track.sid }, h("strong", {}, track.identity), ` ${(track.source ?? "").replaceAll("_", " ")} `, h("small", {}, (track.mime ?? "").replace(/^\w+\//, "")),
+      h("li", { key: track.sid }, h("strong", {}, names.get(track.identity) ?? track.identity), names.has(track.identity) && aside(track.identity), ` ${(track.source ?? "").replaceAll("_", " ")} `, h("small", {}, (track.mime ?? "").replace(/^\w+\//, "")),
         next.length > 0 ? h("ul", {}, next.map((n) => step(n, track, true))) : h("small", {}, " from an unresponsive node")))),
     tracks.length > MOST && h("p", {}, `${tracks.length - MOST} more; to list them all, run:  maille room show`),
   ];

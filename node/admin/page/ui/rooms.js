@@ -6,7 +6,7 @@ import { addressOf } from "../state/address.js";
 import { count, number } from "../state/text.js";
 import { explainPlacement } from "./dialogs.js";
 import { view } from "./room.js";
-import { meetingLink, table } from "./widgets.js";
+import { aside, meetingLink, table } from "./widgets.js";
 
 /** @import { Participant, RoomStatus, Status } from "../client/types.js" */
 /** @import { Overview } from "../state/overview.js" */
@@ -45,11 +45,12 @@ function roomList({ rooms = [], rooms_total: total = 0, restricted }, selected) 
     table(["Room", "#Participants", "Served by"], rooms.map((room) => ({
       key: room.name, class: [room.name === selected && "chosen"],
       cells: [
-        button(room.name, { class: "plain" }, () => openRoom(room.name)), number(room.participants), servedBy(room),
+        [button(room.title ?? room.name, { class: "plain" }, () => openRoom(room.name)), room.title && aside(room.name)],
+        number(room.participants), servedBy(room),
       ],
     }))),
     rooms.length < total &&
-      h("p", {}, `${count(rooms.length, "room")} of ${total}, largest first. Search by name to find the others.`),
+      h("p", {}, `${count(rooms.length, "room")} of ${total}, largest first. Search by name or title to find the others.`),
   ];
 }
 
@@ -63,13 +64,15 @@ function servedBy({ serving = [] }) {
 /**
  * @param {Overview} overview
  * @param {string} room
+ * @param {boolean} hasHistory
  */
-export function roomSection(overview, room) {
-  const { details, roomFailure } = overview.state;
+export function roomSection(overview, room, hasHistory) {
+  const { details, roomFailure } = overview.state, title = details?.room?.title;
   const why = (/** @type {Participant} */ participant) => explainPlacement(overview, room, participant);
   return h("section", { id: "room", "aria-labelledby": "room-title" },
-    h("h2", { id: "room-title", tabindex: -1 }, `Room ${room} `, button("Close", {}, () => openRoom(null))),
+    h("h2", { id: "room-title", tabindex: -1 },
+      title ? [title, aside(room)] : `Room ${room}`, " ", button("Close", {}, () => openRoom(null))),
     h("div", { id: "room-body" },
-      meetingLink({ room, room_sid: details?.room?.sid }, "Quality timeline"),
+      hasHistory && meetingLink({ room, room_sid: details?.room?.sid }, "Quality timeline"),
       details ? view(details, why) : h("p", {}, roomFailure?.message ?? "Loading…")));
 }

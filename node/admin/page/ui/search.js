@@ -5,7 +5,7 @@ import { box } from "../../../web/page/ui/widgets.js";
 import { gradeOf } from "../state/sessions.js";
 import { count, duration, milliseconds, number, percent } from "../state/text.js";
 import {
-  badge, coverageNotices, dateTime, emptyState, meetingLink, sessionDuration, table, viewLink,
+  badge, coverageNotices, dateTime, emptyState, meetingLink, sessionDuration, table, verdictText, viewLink,
 } from "./widgets.js";
 
 /** @import { Network, Session } from "../client/types.js" */
@@ -34,9 +34,9 @@ export const sessionTable = (sessions) => box("wide results",
 const sessionRow = (s) => ({
   key: s.sid,
   cells: [
-    viewLink("session", { sid: s.sid }, s.user_name ?? s.identity ?? s.sid),
-    meetingLink(s, s.title ?? s.room ?? "") ?? s.room,
-    dateTime(s.start_ms), sessionDuration(s), s.node, badge(gradeOf(s)), s.verdict?.text,
+    h("span", { title: s.identity }, viewLink("session", { sid: s.sid }, s.user_name ?? s.identity ?? s.sid)),
+    h("span", { title: s.room }, meetingLink(s, s.title ?? s.room ?? "") ?? s.title ?? s.room),
+    dateTime(s.start_ms), sessionDuration(s), s.node, badge(gradeOf(s)), verdictText(s),
   ],
 });
 

@@ -6,24 +6,12 @@ import { causeText, evidenceIndex, gradeOf } from "../state/sessions.js";
 import { duration, number } from "../state/text.js";
 import { charts } from "./charts.js";
 import {
-  badge, coverageNotices, dateTime, descriptions, emptyState, meetingLink, sessionDuration, table, timeOfDay, viewLink,
+  badge, coverageNotices, dateTime, descriptions, emptyState, meetingLink, sessionDuration, table, timeOfDay,
+  verdictText, viewLink,
 } from "./widgets.js";
 
 /** @import { Child } from "../../../web/page/ui/elements.js" */
 /** @import { Leg, Session } from "../client/types.js" */
-
-/** @type {Record<string, string>} the values of signal.Placement */
-const PLACEMENTS = {
-  hint: "The client asked for this region",
-  cidr: "region_cidrs lists the client's network",
-  measured: "Lowest measured RTT from the client's network",
-  exploring: "To measure whether this region is nearer",
-  entry: "The client connected to a node in this region",
-  previous: "The client left a draining or overloaded node in this region",
-  fallback: "The client could not reach another node's media ports",
-  residency: "The room is not allowed in the preferred region",
-  unavailable: "The preferred region was full, draining or down",
-};
 
 /** @type {(separator: string, ...parts: (string | undefined)[]) => string} */
 const joined = (separator, ...parts) => parts.filter(Boolean).join(separator);
@@ -57,7 +45,7 @@ export function sessionView({ session, samples = [], coverage }, cursor, moveCur
 function summary(s) {
   const c = s.client ?? {};
   return h("section", {},
-    h("p", { class: "verdict" }, badge(gradeOf(s)), " ", s.verdict?.text),
+    h("p", { class: "verdict" }, badge(gradeOf(s)), " ", verdictText(s)),
     descriptions("facts", {
       "Started": dateTime(s.start_ms),
       "Duration": sessionDuration(s),
@@ -66,7 +54,9 @@ function summary(s) {
       "SDK": joined(" ", c.sdk, c.version),
       "Resumes": number(s.resumes),
       "Join failure": gradeOf(s) === "FAILED" ? undefined : s.join_failure, // the verdict describes a failed session
-      "Leave reason": s.leave_reason,
+      "Leave reason": !s.ending?.crash && s.ending?.text,
+      "Identity": s.user_name && s.identity,
+      "Room": s.title && s.room,
       "Session ID": s.sid,
       "Trace ID": s.trace_id,
     }),
@@ -76,15 +66,18 @@ function summary(s) {
 
 /** @type {(title: string, columns: string[], rows?: Child[][]) => Child} */
 const card = (title, columns, rows = []) => rows.length > 0 &&
-  h("section", {}, h("h2", {}, title), box("wide", table(columns, rows.map((cells) => ({ cells })))));
+  h("section", {}, h("h2", {}, title),
+    h("div", { class: "wide", tabindex: 0 }, table(columns, rows.map((cells) => ({ cells })))));
 
 const LEG_COLUMNS = ["From", "Node", "Region", "Entry node", "Network", "Transport", "DTLS", "Key exchange", "Why this node"];
 
 /** @param {Leg} leg */
-const legCells = ({ start_ms, node, region, entry_node, prefix, transport, dtls_version, key_exchange, placement }) => [
+const legCells = ({
+  start_ms, node, region, entry_node, prefix, transport, dtls_version, key_exchange, placement_text,
+}) => [
   timeOfDay(start_ms), node, region, entry_node,
   prefix && viewLink("sessions", { network: prefix, period: "all" }, prefix),
-  transport, dtls_version, key_exchange, placement && (PLACEMENTS[placement] ?? placement),
+  transport, dtls_version, key_exchange, placement_text,
 ].map((cell) => cell ?? "–");
 
 /** @param {Session} session */
@@ -92,4 +85,4 @@ const details = ({ findings, join_steps, events }) => box("cards",
   card("Causes", ["Cause", "#Poor", "#Fair"],
     findings?.map((finding) => [causeText(finding), duration(finding.poor_ms), duration(finding.fair_ms)])),
   card("Join steps", ["Step", "#Duration"], join_steps?.map((step) => [step.name, `${number(step.duration_ms)} ms`])),
-  card("Events", ["Time", "Event"], events?.map((e) => [timeOfDay(e.time_ms), joined(": ", e.name, e.detail)])));
+  card("Events", ["Time", "Event"], events?.map((e) => [timeOfDay(e.time_ms), e.text])));

@@ -21,7 +21,7 @@ const LEGEND = [
 
 /**
  * Returns the scale that covers some sessions.
- * @param {Session[]} sessions
+ * @param {{start_ms: Int64, end_ms: Int64}[]} sessions
  * @returns {Scale}
  */
 export function scaleOf(sessions) {
@@ -35,9 +35,9 @@ export function scaleOf(sessions) {
 /**
  * @param {Scale} scale
  * @param {number} intervals the number of gaps between labels
+ * @param {(ms: Int64) => string} format
  */
-export function timeAxis({ from, to }, intervals) {
-  const format = to - from > DAY_MS ? dateTime : timeOfDay;
+export function timeAxis({ from, to }, intervals, format = to - from > DAY_MS ? dateTime : timeOfDay) {
   const labels = Array.from({ length: intervals + 1 }, (_, i) => h("text", {
     x: `${100 * i / intervals}%`, y: 14, class: i === 0 ? "start" : i === intervals ? "end" : "inner",
   }, format(from + (to - from) * i / intervals)));
@@ -69,9 +69,9 @@ const cross = (x, title) =>
  * @param {Session} session
  * @param {Scale} scale
  */
-export function qualityBlocks({ start_ms, end_ms, join_failure, timeline = [] }, { x }) {
+export function qualityBlocks({ start_ms, end_ms, join_failure, verdict, timeline = [] }, { x }) {
   if (join_failure && timeline.length === 0) {
-    return [block("FAILED", x(start_ms), x(end_ms)), cross(x(end_ms), join_failure)];
+    return [block("FAILED", x(start_ms), x(end_ms)), cross(x(end_ms), verdict?.text)];
   }
   // The worst span is drawn last, and so on top.
   const spans = timeline.map((span) => ({ ...span, quality: span.quality ?? "GOOD" }))

@@ -30,6 +30,12 @@ export function table(columns, rows) {
 }
 
 /**
+ * A detail after a name, such as its ID.
+ * @param {string} text
+ */
+export const aside = (text) => h("small", {}, ` ${text}`);
+
+/**
  * A name that selects its row.
  * @param {string} name
  * @param {boolean} selected
@@ -81,6 +87,13 @@ export const sessionDuration = ({ start_ms, end_ms, live }) =>
 
 /** @param {Grade} grade */
 export const badge = (grade = "GOOD") => h("span", { class: "badge", "data-grade": grade }, GRADES[grade]);
+
+/**
+ * A session's verdict. A crash comes first, because the measurements before it can be good.
+ * @param {Session} session
+ */
+export const verdictText = ({ ending, verdict }) =>
+  [ending?.crash && [h("strong", { class: "crash" }, ending.text), " "], verdict?.text];
 
 /**
  * @param {string} title
