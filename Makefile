@@ -57,8 +57,8 @@ bundles: ## rebuild the pages' bundles after you edit a script, a style sheet or
 page-dev: ## serve the pages of a running maille dev from their sources, with source maps; TARGET=http://127.0.0.1:6789 selects the console
 	go run -C deploy/bundler . -listen 127.0.0.1:7870 $(TARGET:%=-node %)
 
-docs: ## regenerate the reference pages and deploy/maille.yaml; go test fails while one of them is stale
-	go test ./node/api ./node/config ./node/config/migrate ./node/telemetry/metrics ./cmd/maille -run '^Test(ReferencePage|DeployedSample)$$' -write
+docs: ## regenerate the reference pages, deploy/maille.yaml and the chart's schema; go test fails while one of them is stale
+	go test ./node/api ./node/config ./node/config/migrate ./node/telemetry/metrics ./cmd/maille -run '^Test(ReferencePage|DeployedSample|ChartSchema)$$' -write
 
 picture: effects build $(NODE_MODULES) ## regenerate the screenshots of the README and the user guide (requires root)
 	node bench/e2e/run.mjs pictures

@@ -23,8 +23,9 @@ import (
 var functions = template.FuncMap{
 	"toYaml":    toJSON,
 	"toJson":    toJSON,
-	"indent":    func(n int, s string) string { return strings.Repeat(" ", n) + s },
-	"nindent":   func(n int, s string) string { return "\n" + strings.Repeat(" ", n) + s },
+	"indent":    indent,
+	"contains":  func(part, s string) bool { return strings.Contains(s, part) },
+	"nindent":   func(n int, s string) string { return "\n" + indent(n, s) },
 	"quote":     func(v any) string { return fmt.Sprintf("%q", fmt.Sprint(v)) },
 	"add":       func(a, b any) int { return number(a) + number(b) },
 	"int":       number,
@@ -38,7 +39,7 @@ var functions = template.FuncMap{
 		return ""
 	},
 	"default": func(otherwise, v any) any {
-		if v == nil || v == "" {
+		if set, _ := template.IsTrue(v); !set {
 			return otherwise
 		}
 		return v
@@ -58,6 +59,19 @@ var functions = template.FuncMap{
 		}
 		return v, nil
 	},
+}
+
+func indent(n int, s string) string {
+	pad := strings.Repeat(" ", n)
+	return pad + strings.ReplaceAll(s, "\n", "\n"+pad)
+}
+
+// chartFiles gives templates the other files of the chart.
+type chartFiles struct{}
+
+func (chartFiles) Get(name string) (string, error) {
+	b, err := os.ReadFile(filepath.Join("helm/maille", name))
+	return string(b), err
 }
 
 func toJSON(v any) (string, error) {
@@ -80,10 +94,13 @@ func number(v any) int {
 
 // object holds the fields of a Kubernetes object that the tests read.
 type object struct {
-	Kind       string
-	Metadata   struct{ Name string }
-	StringData map[string]string
-	Spec       struct {
+	Kind     string
+	Metadata struct {
+		Name, Namespace string
+		Labels          map[string]string
+	}
+	Data, StringData map[string]string
+	Spec             struct {
 		Replicas, MaxUnavailable int
 		ServiceName              string
 		PodManagementPolicy      string
@@ -93,6 +110,10 @@ type object struct {
 		Ports                    []struct {
 			Name, TargetPort string
 			Port             int
+		}
+		Groups  any
+		Metrics []struct {
+			Pods struct{ Metric struct{ Name string } }
 		}
 		Template struct {
 			Metadata struct{ Labels map[string]any }
@@ -109,7 +130,11 @@ type pod struct {
 	ImagePullSecrets              []struct{ Name string }
 	DNSPolicy                     string
 	TerminationGracePeriodSeconds int
-	Containers, InitContainers    []struct {
+	TopologySpreadConstraints     []struct {
+		TopologyKey, WhenUnsatisfiable string
+		LabelSelector                  struct{ MatchLabels map[string]any }
+	}
+	Containers, InitContainers []struct {
 		Args []string
 		Env  []struct {
 			Name, Value string
@@ -187,7 +212,7 @@ func renderRelease(t *testing.T, name string, change func(values map[string]any)
 			t.Fatal(err)
 		}
 		var b strings.Builder
-		if err := tmpl.Execute(&b, map[string]any{"Values": values, "Release": release, "Capabilities": map[string]any{"APIVersions": in}}); err != nil {
+		if err := tmpl.Execute(&b, map[string]any{"Values": values, "Release": release, "Files": chartFiles{}, "Capabilities": map[string]any{"APIVersions": in}}); err != nil {
 			return nil, err
 		}
 		for doc := range strings.SplitSeq(b.String(), "\n---\n") {
@@ -487,5 +512,47 @@ func TestChartClosesThePlainPort(t *testing.T) {
 	}
 	if _, err := render(t, override(t, "service: {httpsOnly: true}"), nil); err == nil || !strings.Contains(err.Error(), "requires config.https") {
 		t.Error("without HTTPS:", err)
+	}
+}
+
+// The default must not keep a pod from starting, as in a cluster with one zone, or while a zone is down.
+func TestChartSpreadsOverZones(t *testing.T) {
+	for values, want := range map[string]string{
+		"replicas: 3": "topology.kubernetes.io/zone ScheduleAnyway",
+		"zones: {spread: required, label: example.org/dc}": "example.org/dc DoNotSchedule",
+		"zones: {spread: none}":                            "",
+	} {
+		pods, got := mustRender(t, "paris", values)["StatefulSet paris"].Spec.Template, ""
+		for _, c := range pods.Spec.TopologySpreadConstraints {
+			if got += c.TopologyKey + " " + c.WhenUnsatisfiable; !reflect.DeepEqual(c.LabelSelector.MatchLabels, pods.Metadata.Labels) {
+				t.Errorf("%s: the constraint counts the pods %v", values, c.LabelSelector)
+			}
+		}
+		if got != want {
+			t.Errorf("%s: got %q, want %q", values, got, want)
+		}
+	}
+}
+
+func TestChartShipsTheAlertRules(t *testing.T) {
+	var want struct{ Groups any }
+	if err := decode([]byte(read(t, "alerts.yaml")), &want); err != nil {
+		t.Fatal(err)
+	}
+	got := mustRender(t, "paris", "{prometheusRule: {enabled: true}, podMonitor: {labels: {release: prometheus}}}")["PrometheusRule paris"]
+	if want.Groups == nil || !reflect.DeepEqual(got.Spec.Groups, want.Groups) || got.Metadata.Labels["release"] != "prometheus" {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestChartGivesTheAdapterTheAutoscalersMetric(t *testing.T) {
+	objects := mustRender(t, "paris", "{credentialSecret: c, autoscaling: {enabled: true, adapterNamespace: monitoring}}")
+	metric, rule := objects["HorizontalPodAutoscaler paris"].Spec.Metrics[0].Pods.Metric.Name, objects["ConfigMap paris-adapter"]
+	var adapter struct {
+		Rules []struct{ SeriesQuery string }
+	}
+	err := decode([]byte(rule.Data["config.yaml"]), &adapter)
+	if err != nil || len(adapter.Rules) != 1 || !strings.HasPrefix(adapter.Rules[0].SeriesQuery, metric+"{") || rule.Metadata.Namespace != "monitoring" {
+		t.Errorf("the autoscaler reads %s, and the adapter has %+v: %v", metric, rule, err)
 	}
 }

@@ -3,6 +3,8 @@ credentialSecret: maille-credential
 imagePullSecrets: [{name: registry}]
 autoscaling: {enabled: true}
 podMonitor: {enabled: true, labels: {release: prometheus}}
+prometheusRule: {enabled: true}
+zones: {spread: required}
 serviceAccount: {create: true, annotations: {example.org/role: recordings}}
 service: {type: LoadBalancer, annotations: {example.org/pool: public}}
 ingress: {enabled: true, className: nginx, host: paris.example.org, tlsSecret: paris-tls, annotations: {example.org/timeout: "60"}}

@@ -1,5 +1,5 @@
 # Install one release per region. Node names are prefixed with the release name:  helm install paris deploy/helm/maille
-# See docs/mesh.md for the commands that create the two secrets.
+# See docs/mesh.md for the commands that create the two secrets. Helm refuses unknown keys, also under config.
 
 # The image built from deploy/Dockerfile.
 image: registry.example.org/maille:latest
@@ -13,8 +13,10 @@ autoscaling:
   enabled: false
   minReplicas: 3
   maxReplicas: 10
-  # Target for the average of maille_utilisation_ratio. It requires podMonitor and an adapter for the custom metrics API.
+  # Target for the average of maille_utilisation_ratio. It requires podMonitor and prometheus-adapter.
   utilisation: 500m
+  # Where to create the ConfigMap RELEASE-adapter, with the adapter's rule. The default is the release's namespace.
+  adapterNamespace: ""
   # Metrics to use instead, in the format of a HorizontalPodAutoscaler.
   metrics: []
   # Each node that is scaled in moves its participants, so wait out the gaps between meetings.
@@ -97,6 +99,12 @@ minutes:
 resources:
   requests: {cpu: "2", memory: 1Gi}
 
+zones:
+  # preferred spreads the pods evenly over the zones that have a free machine, and also works with one zone or without
+  # the label. required leaves a pod pending rather than put it in a fuller zone. none turns spreading off.
+  spread: preferred
+  label: topology.kubernetes.io/zone
+
 nodeSelector: {}
 tolerations: []
 affinity: {}
@@ -135,3 +143,9 @@ podMonitor:
   enabled: false
   port: 6790
   labels: {}
+
+# The rules of deploy/alerts.yaml, for the Prometheus operator. They cover all regions, so enable them in only one of the
+# releases that a Prometheus server scrapes.
+prometheusRule:
+  enabled: false
+  labels: {}  # the default is podMonitor.labels

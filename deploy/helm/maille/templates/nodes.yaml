@@ -67,6 +67,15 @@ spec:
 {{- range $field := list "imagePullSecrets" "affinity" "priorityClassName" }}{{ with get $.Values $field }}
       {{ $field }}: {{ toJson . }}
 {{- end }}{{ end }}
+{{- $spread := (.Values.zones).spread | default "preferred" }}
+{{- if ne $spread "none" }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: {{ (.Values.zones).label | default "topology.kubernetes.io/zone" }}
+          whenUnsatisfiable: {{ if eq $spread "required" }}DoNotSchedule{{ else }}ScheduleAnyway{{ end }}
+          labelSelector:
+            matchLabels: {app: maille, release: {{ .Release.Name }}}
+{{- end }}
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
       enableServiceLinks: false
