@@ -54,7 +54,7 @@ async function withConsole(ctx, beforeLoad, use) {
 }
 
 async function expectWholeTables(page) {
-  const cut = await page.locator(".wide").evaluateAll((all) =>
+  const cut = await page.locator(".wide:visible").evaluateAll((all) =>
     all.filter((e) => e.scrollWidth > e.clientWidth).map((e) => `${e.querySelector("th").textContent}: ${e.scrollWidth} of ${e.clientWidth} px`));
   assert(cut.length === 0, `tables are cut off: ${cut.join(", ")}`);
 }
