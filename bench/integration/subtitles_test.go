@@ -222,6 +222,10 @@ func TestTranscriptWithRecordingAndMinutes(t *testing.T) {
 		doc := c.nextTranscript()
 		wantLines(t, "transcript", spokenLines(doc), "ann: main 1", "ann: main 2")
 		c.nextEvent("minutes_failed")
+		const failed = `maille_transcribe_events_total{event="minutes_failed"}`
+		if n := c.Metrics("paris")[failed] + c.Metrics("lyon")[failed]; n != 1 {
+			t.Errorf("%v failed minutes were counted", n)
+		}
 		offset := spoken.Sub(time.Unix(0, recorder.recording(recording).FileResults[0].StartedAt)).Seconds()
 		if early := offset - float64(doc.Segments[1].Start); doc.Recording != recording || early < 0 || early > 0.35 {
 			t.Errorf("the second sentence is %.2f s into %s, but the transcript is %+v", offset, recording, doc)
