@@ -192,7 +192,7 @@ bench-year: build ## simulate a year of the meeting service for 200,000 users, a
 scenarios = status=0; for name in $(1); do bin/maille bench run $$name $(3) --out $(2)/$$name || [ $$? = 4 ] || status=1; done
 
 PUBLISHED := cameras-150 visio-150 meeting-30 lossy-wan
-RESULTS := $(PUBLISHED) crowd-1000 meeting-150 kill-node lose-quorum drain flash-crowd scale-out webinar-1000 hour-start speaker-1000 regions-10
+RESULTS := $(PUBLISHED) crowd-1000 meeting-150 kill-node lose-quorum drain flash-crowd scale-out webinar-1000 hour-start speaker-1000 regions-10 regions-18
 bench-results: build ## run the meeting scenarios, and compare those in bench/RESULTS.md with its figures (23 min); RESULTS=drain selects scenarios
 	@rm -rf $(RESULTS:%=bench/out/results/%); $(call scenarios,$(RESULTS),bench/out/results,--fit); \
 		bin/maille bench table $(RESULTS:%=bench/out/results/%) && go run ./bench/published $(addprefix bench/out/results/,$(filter $(PUBLISHED),$(RESULTS))) && exit $$status
@@ -252,6 +252,10 @@ bench-serial: ## measure the largest share of a 16-shard node's CPU time that on
 SCALE_NODES := 10,100
 bench-scale: ## measure the control plane in virtual time with 80 rooms per node: a rush of joins, a node's death, and all rooms ending; SCALE_NODES=10,33 selects the cluster sizes
 	FULL_TESTS=1 GOGC=100 GOMAXPROCS=2 go test -count=1 -v -timeout 2h -run '^TestWorkingDay$$' ./bench/scale -day-nodes $(SCALE_NODES) -day-rooms 80
+
+NATIONAL_NODES := 54
+bench-national: ## simulate a Monday morning in the 18 regions of France, and the loss of the leader's region; NATIONAL_NODES=18,54 selects the cluster sizes
+	FULL_TESTS=1 go test -count=1 -v -timeout 1h -run '^TestMondayMorning$$' ./bench/scale -monday-nodes $(NATIONAL_NODES)
 
 bench-placement: ## compare participant placement with three simple strategies (nearest node, first participant's node, any node) over a working day of 200,000 users
 	go test -count=1 -v -run '^TestPlacementIsBetterThanSimpleOnes$$' ./placement/policy -people 200000

@@ -37,6 +37,8 @@ type client struct {
 	room  int
 	token string // the newest one
 	sid   string
+	// startedAt is when the user asked to join.
+	startedAt time.Time
 
 	mu     sync.Mutex // guards status
 	status clientStatus
@@ -46,6 +48,9 @@ type clientStatus struct {
 	node        string    // the node that serves the session; empty while there is none
 	connectedAt time.Time // when that node first answered a ping
 	err         error     // why the last attempt or session ended
+	joinedAt    time.Time // when the last JoinResponse arrived
+	joins       int       // the number of JoinResponses
+	roomSid     string
 }
 
 func (c *client) current() clientStatus {
@@ -121,10 +126,13 @@ func (c *client) session(ctx context.Context) error {
 		switch m := response.Message.(type) {
 		case *livekit.SignalResponse_Join:
 			c.sid, node = m.Join.Participant.Sid, m.Join.ServerInfo.NodeId
+			c.update(func(s *clientStatus) { s.joinedAt, s.joins, s.roomSid = time.Now(), s.joins+1, m.Join.Room.Sid })
 			wg.Go(ping)
 		case *livekit.SignalResponse_Reconnect:
 			node = m.Reconnect.ServerInfo.NodeId
 			wg.Go(ping)
+		case *livekit.SignalResponse_RoomUpdate:
+			c.update(func(s *clientStatus) { s.roomSid = m.RoomUpdate.Room.Sid })
 		case *livekit.SignalResponse_RefreshToken:
 			c.token = m.RefreshToken
 		case *livekit.SignalResponse_PongResp:

@@ -3,6 +3,7 @@
 package scale
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -52,28 +53,31 @@ type day struct {
 type region struct {
 	nodes   []*integration.Member
 	clients *sim.Host
-	next    atomic.Int64 // for round-robin load balancing
+	next    atomic.Int64           // for round-robin load balancing
+	standIn atomic.Pointer[region] // where the clients connect once the whole region is lost
 }
 
-// startDay starts a cluster. Only the first nodes are seeds, as in a real deployment.
-func startDay(t *testing.T, nodes, regions int) *day {
+func clientsHost(region int) string { return fmt.Sprint("clients-", region) }
+func roomName(room int) string      { return fmt.Sprint("room-", room) }
+
+// startCluster spreads nodes evenly over regions. Only the first nodes are seeds, as in a real deployment.
+func startCluster(t *testing.T, network *sim.Network, nodes int, regions []string, change func(*maille.Options)) *day {
 	d := &day{t: t, started: time.Now(), events: make(map[string]int)}
 	var names []string
 	for i := range nodes {
-		names = append(names, fmt.Sprintf("region%02d/%d", i%regions, i/regions))
+		names = append(names, fmt.Sprint(regions[i%len(regions)], "/", i/len(regions)))
 	}
-	network := sim.New(1)
-	network.Resolution(resolution)
 	d.Cluster = integration.StartOn(t, network, latency, func(o *maille.Options) {
 		c := &o.Config
 		c.Seeds = c.Seeds[:min(len(c.Seeds), c.BootstrapExpect)]
 		c.Room.DepartureTimeoutS = uint32(departureTimeout.Seconds())
 		c.Webhook.URLs = []string{"http://" + receiverIP + "/"}
+		change(o)
 	}, names...)
-	for i := range regions {
-		r := &region{clients: d.Net.Host(fmt.Sprint("clients-", i), outside, fmt.Sprintf("10.2.%d.1", i))}
-		for k := range (nodes - i + regions - 1) / regions {
-			r.nodes = append(r.nodes, d.Nodes[fmt.Sprintf("region%02d-%d", i, k)])
+	for i, name := range regions {
+		r := &region{clients: d.Net.Host(clientsHost(i), outside, fmt.Sprintf("10.2.%d.1", i))}
+		for k := range (nodes - i + len(regions) - 1) / len(regions) {
+			r.nodes = append(r.nodes, d.Nodes[fmt.Sprint(name, "-", k)])
 		}
 		d.regions = append(d.regions, r)
 	}
@@ -87,6 +91,18 @@ func startDay(t *testing.T, nodes, regions int) *day {
 		_ = server.Close()
 		d.wg.Wait()
 	})
+	return d
+}
+
+// startDay starts a cluster whose regions are equally far apart, and chooses its victim.
+func startDay(t *testing.T, nodes, regions int) *day {
+	var names []string
+	for i := range regions {
+		names = append(names, fmt.Sprintf("region%02d", i))
+	}
+	network := sim.New(1)
+	network.Resolution(resolution)
+	d := startCluster(t, network, nodes, names, func(*maille.Options) {})
 	time.Sleep(settleTime)
 	d.leader = d.Status(d.regions[0].nodes[0].Name).Leader
 	d.victim = d.regions[0].nodes[slices.IndexFunc(d.regions[0].nodes, func(m *integration.Member) bool { return m.Name != d.leader })]
@@ -120,9 +136,11 @@ func (d *day) awaitEvents(event string, timeout time.Duration) {
 
 // join starts a client in a region.
 func (d *day) join(room int, r *region) {
-	grants := &auth.Grants{RoomJoin: true, Room: fmt.Sprint("room-", room)}
+	grants := &auth.Grants{RoomJoin: true, Room: roomName(room)}
 	c := &client{host: r.clients, room: room, token: d.Token(&auth.Claims{Identity: fmt.Sprint("user-", len(d.clients)), Video: grants})}
+	c.startedAt = time.Now()
 	c.entry = func() string {
+		r := cmp.Or(r.standIn.Load(), r)
 		for {
 			if m := r.nodes[int(r.next.Add(1))%len(r.nodes)]; m != d.victim || !d.dead.Load() {
 				return m.Host.IP().String() + ":7880"

@@ -2,10 +2,13 @@
 //
 //   - TestWorkingDay runs complete nodes with clients that only signal. It measures the cost of opening and closing
 //     rooms, and of a node's death.
+//   - TestMondayMorning runs them in the 18 regions of France at the week's peak, and loses the leader's region. It also
+//     counts what a node uses, which shows what grows with the cluster.
 //   - The other tests run the real gossip, Raft, QUIC links, gRPC, store, webhook outbox and egress service with stub
 //     rooms. They check webhooks and recordings while nodes restart, and the traffic per store write.
 //
-// The default sizes are small enough for every test run. make bench-scale runs the control plane at full size.
+// The default sizes are small enough for every test run. make bench-scale and make bench-national run the first two
+// at full size.
 // This runs webhook delivery through restarts and an outage:
 //
 //	FULL_TESTS=1 go test -v -timeout 1h ./bench/scale \

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-var profileDir = flag.String("profiles", "", "directory for a CPU profile of each phase of TestWorkingDay")
+var profileDir = flag.String("profiles", "", "directory for a CPU profile of each phase of TestWorkingDay and TestMondayMorning")
 
 // cost is what the test process and the cluster have used. CPU time and allocations include the clients and the
 // simulated network.

@@ -44,16 +44,21 @@ const (
 // Rooms open in a rush, the fullest node dies, and then all rooms end together.
 func TestWorkingDay(t *testing.T) {
 	fasttest.OnlyIfFull(t)
+	atEachSize(t, *daySizes, func(t *testing.T, nodes int) { workingDay(t, nodes, nodes**roomsPerNode) })
+}
+
+// atEachSize runs a test in virtual time for each of the comma-separated cluster sizes.
+func atEachSize(t *testing.T, sizes string, test func(t *testing.T, nodes int)) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	stop := make(chan struct{})
 	defer close(stop)
 	wg.Go(func() { serveOutsideBubble(stop) })
-	for field := range strings.SplitSeq(*daySizes, ",") {
+	for field := range strings.SplitSeq(sizes, ",") {
 		nodes, err := strconv.Atoi(field)
 		check(t, err)
 		t.Run(field+" nodes", func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { workingDay(t, nodes, nodes**roomsPerNode) })
+			synctest.Test(t, func(t *testing.T) { test(t, nodes) })
 		})
 	}
 }
