@@ -16,6 +16,7 @@ import (
 	"maille/node/auth"
 	"maille/node/clientaddr"
 	"maille/node/signal"
+	"maille/relay/fault"
 )
 
 // Handler passes the signalling and WHIP requests for LiveKit's rooms to LiveKit, and all other requests to next.
@@ -96,7 +97,7 @@ func (s *Service) proxy(w http.ResponseWriter, r *http.Request, answered func(ad
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
 	defer context.AfterFunc(r.Context(), cancel)()
-	timeout := time.AfterFunc(forwardTimeout, cancel)
+	timeout := s.deps.Faults.Unit(fault.Session, nil).AfterFunc(forwardTimeout, cancel)
 	defer timeout.Stop()
 	proxy := httputil.ReverseProxy{
 		Transport: s.livekit.client.Transport,
