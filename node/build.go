@@ -36,6 +36,8 @@ import (
 	"maille/node/minutes"
 	"maille/node/quality"
 	"maille/node/quality/connevent"
+	"maille/node/quality/label"
+	"maille/node/quality/monthly"
 	"maille/node/quality/sessions"
 	"maille/node/room"
 	"maille/node/rooms"
@@ -80,6 +82,7 @@ func (b *builder) build() (*Node, error) {
 	b.history = add(b, sessions.New)
 	add(b, quality.New)
 	b.trends = add(b, trends.New)
+	b.usage = add(b, monthly.New)
 	webhooks := add(b, webhook.New)
 	add(b, func(d feature.Deps) (*legacy.Importer, error) {
 		return legacy.NewImporter(legacy.Config{File: b.legacy, Cluster: d.Cluster, Raft: d.Raft, Store: d.Store, Outbox: webhooks, Log: d.Log}), nil
@@ -109,6 +112,7 @@ func (b *builder) build() (*Node, error) {
 	b.keep(b.meetings)
 	phone.UseMeetings(b.meetings.Phones())
 	b.rooms.KeepsOpen = b.meetings.AwaitsGroups
+	b.usage.ChangesRoom = b.meetings.BelongsElsewhere
 	if b.opts.SkipComposition {
 		recorder.SkipComposition()
 	}
@@ -148,6 +152,7 @@ type builder struct {
 
 	history     *sessions.Service
 	trends      *trends.Service
+	usage       *monthly.Service
 	transcriber *subtitles.Service
 	minutes     *minutes.Service
 	meetings    *meet.Service
@@ -373,7 +378,7 @@ func (b *builder) buildFrontend(
 		Telemetry: n.telemetry, Drain: n.drain, Problems: b.problems, MeetingPage: demoPageURL(o), Log: d.Log, LogLevel: o.LogLevel,
 		Audit: auditLog.Operated, Reload: n.Reload, History: b.history, Meetings: b.meetings, ExplainRegion: regions.Explain, Faults: d.Faults, Overload: d.Overload,
 		Blobs: b.blobs, HelpDesk: b.meetings.HelpDesk(), CutOff: links.CutOff, ScaleIn: b.scaleIn, Cutover: b.cutover,
-		Trends: b.trends.Report,
+		Trends: b.trends.Report, Usage: b.usage.Report,
 	})
 	b.keep(n.telemetry, n.drain, n.admin)
 
@@ -410,6 +415,8 @@ func (b *builder) buildFrontend(
 	denied := func(denial signal.Denial) {
 		auditLog.Denied(denial)
 		if j := denial.Join; j != nil && !j.Reconnect {
+			j = new(*j) // a room may still be reading it
+			label.Assign(&d.Config, j, "")
 			regions := rooms.Settings(d.Config.Current().Room, rooms.TokenConfiguration(j.Claims)).AllowedRegions
 			d.Events.PublishConnection(connevent.Event{Kind: connevent.Refused, At: time.Now(), Join: j, Regions: regions, Reason: denial.Reason})
 		}

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maille/node/meet/monthly"
+	"maille/node/quality/monthly"
 	adminpb "maille/proto/admin"
 	sessionspb "maille/proto/sessions"
 )

@@ -74,25 +74,30 @@ func meetingListCommand() *cobra.Command {
 }
 
 func meetingUsageCommand() *cobra.Command {
-	var french bool
+	var french, byLabel bool
 	cmd := adminCommand(&cobra.Command{
 		Use:     "usage",
 		Short:   "Print the meetings, participants, minutes and share of poor calls of each month, as CSV",
-		Example: "  maille meeting usage > usage.csv",
+		Long:    "Prints the usage of all rooms, whether they belong to the meeting service or to an application.",
+		Example: "  maille meeting usage > usage.csv\n  maille meeting usage --by-label --french > usage.csv",
 		Args:    cobra.NoArgs,
 	}, func(ctx context.Context, c meshrpc.AdminClient, _ []string) (*adminpb.UsageResponse, error) {
 		return c.Usage(ctx, new(adminpb.UsageRequest))
 	}, func(w io.Writer, _ []string, res *adminpb.UsageResponse) error {
-		lines, end := res.Csv, "\n"
+		lines, inFrench, end := res.Csv, res.CsvFr, "\n"
+		if byLabel {
+			lines, inFrench = res.LabelCsv, res.LabelCsvFr
+		}
 		if french {
-			lines, end = res.CsvFr, "\r\n"
+			lines, end = inFrench, "\r\n"
 		}
 		if len(lines) == 0 {
-			return errors.New("the node is too old for --french; upgrade it, or leave out the flag")
+			return errors.New("the node is too old for --by-label or --french; upgrade it, or leave out the flag")
 		}
 		_, err := fmt.Fprint(w, strings.Join(lines, end), end)
 		return err
 	})
+	cmd.Flags().BoolVar(&byLabel, "by-label", false, "print a line for each month and usage label, which includes failed joins")
 	cmd.Flags().BoolVar(&french, "french", false,
 		"write semicolons, decimal commas and headings for a French spreadsheet")
 	return cmd

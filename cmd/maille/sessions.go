@@ -50,6 +50,7 @@ For the manual, run:  maille help history`,
 	cmd.Flags().StringVar(&req.Identity, "identity", "", "only sessions of this identity, or of the user with this name or address")
 	cmd.Flags().StringVar(&req.Room, "room", "", "only sessions in this room, or in the meeting with this title, ID or link")
 	cmd.Flags().StringVar(&req.Prefix, "network", "", "only sessions from this network: an IP address, a /24 or a /48")
+	cmd.Flags().StringVar(&req.Label, "label", "", "only sessions with this usage label")
 	cmd.Flags().BoolVar(&req.PoorOnly, "poor", false, "only failed joins, and sessions that were poor at some point")
 	cmd.Flags().Uint32Var(&limit, "limit", 100, "maximum number of sessions; 0 lists all")
 	cmd.AddCommand(sessionShowCommand(), sessionNetworksCommand(), sessionEraseCommand())
@@ -92,10 +93,17 @@ func printSessions(w io.Writer, res *sessionspb.ListResponse) error {
 		fmt.Fprintln(w, "no sessions found; an application's identities and room names must match exactly")
 		return nil
 	}
-	err := table(w, "SESSION STARTED DURATION IDENTITY ROOM NODE QUALITY VERDICT", func(row func(...any)) {
+	header, hasLabels := "SESSION STARTED DURATION IDENTITY ROOM NODE QUALITY VERDICT", false
+	if slices.ContainsFunc(res.Sessions, func(s *sessionspb.Session) bool { return s.Label != "" }) {
+		header, hasLabels = strings.Replace(header, "IDENTITY", "IDENTITY LABEL", 1), true
+	}
+	err := table(w, header, func(row func(...any)) {
 		for _, s := range res.Sessions {
-			row(s.Sid, time.UnixMilli(s.StartMs).Format("Jan 02 15:04"), sessionDuration(s), labelled(s.Identity, s.UserName), labelled(s.Room, s.Title),
-				s.Node, sessionQuality(s), sessionVerdict(s))
+			cells := []any{s.Sid, time.UnixMilli(s.StartMs).Format("Jan 02 15:04"), sessionDuration(s), labelled(s.Identity, s.UserName)}
+			if hasLabels {
+				cells = append(cells, cmp.Or(s.Label, "-"))
+			}
+			row(append(cells, labelled(s.Room, s.Title), s.Node, sessionQuality(s), sessionVerdict(s))...)
 		}
 	})
 	fmt.Fprintln(w, "\nfor details:  maille sessions show SESSION")

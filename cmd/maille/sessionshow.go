@@ -55,6 +55,7 @@ func printSessionFacts(w io.Writer, s *sessionspb.Session) {
 	}
 	fact("session", s.Sid)
 	fact("identity", labelled(s.Identity, s.UserName))
+	fact("label", s.Label)
 	fact("room", labelled(s.Room, s.Title), s.RoomSid)
 	fact("quality", sessionQuality(s))
 	fact("verdict", s.Verdict.GetText())

@@ -13,7 +13,6 @@ type Meetings interface {
 	Revoke(context.Context, *adminpb.MeetingRequest) (*adminpb.Meeting, error)
 	Delete(context.Context, *adminpb.MeetingRequest) (*adminpb.Meeting, error)
 	TestSignIn(ctx context.Context, id string) (*adminpb.SignInTest, error)
-	Usage() (*adminpb.UsageResponse, error)
 }
 
 // CreateMeeting adds a meeting without an owner.
@@ -46,7 +45,7 @@ func (s *Service) TestSignIn(ctx context.Context, req *adminpb.SignInTest) (*adm
 	return s.cfg.Meetings.TestSignIn(ctx, req.Id)
 }
 
-// Usage returns the use of the meeting service by month.
+// Usage returns the use of all rooms by month and label.
 func (s *Service) Usage(context.Context, *adminpb.UsageRequest) (*adminpb.UsageResponse, error) {
-	return s.cfg.Meetings.Usage()
+	return s.cfg.Usage()
 }

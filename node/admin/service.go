@@ -47,6 +47,7 @@ type Config struct {
 	History   History
 	Meetings  Meetings
 	HelpDesk  HelpDesk
+	Usage     func() (*adminpb.UsageResponse, error)
 	// Cutover is nil without cutover.url.
 	Cutover *cutover.Service
 	// Blobs knows what has no copy on another node.

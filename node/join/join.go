@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/limits/rejection"
+	"maille/node/quality/label"
 	"maille/node/rooms"
 	"maille/node/signal"
 	"maille/placement"
@@ -20,6 +21,7 @@ import (
 // node. If that node is unreachable or overloaded, Join asks for another one.
 func (s *Service) Join(ctx context.Context, j *signal.Join) (signal.Session, error) {
 	j.AddrVerified = s.addrVerified(j)
+	label.Assign(&s.cfg.Config, j, "")
 	session, err := s.join(ctx, j)
 	if s.meansDeleted(j, err) {
 		return s.answerDeleted(ctx, j)

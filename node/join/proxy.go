@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/mesh/rpc"
+	"maille/node/quality/label"
 	"maille/node/signal"
 	"maille/node/telemetry/traces"
 	"maille/placement"
@@ -84,7 +85,7 @@ func (s *Service) dialProxy(ctx context.Context, peer string, j *signal.Join, re
 		err = stream.Send(&meshpb.Frame{Body: &meshpb.Frame_Open{Open: &meshpb.Open{
 			Room: j.Room, Epoch: record.Epoch, RoomSid: record.Sid, Record: record, Entry: s.self, Token: j.Token,
 			RemoteAddr: j.RemoteAddr, Join: join, Region: j.Region, SinglePc: j.SinglePC, TakeOver: takeOver,
-			Placement: string(j.Placement), AddrVerified: j.AddrVerified,
+			Placement: string(j.Placement), AddrVerified: j.AddrVerified, UsageLabel: j.Claims.Label,
 			ElapsedMs: uint32(time.Since(j.Arrived).Milliseconds()),
 		}}})
 	}
@@ -267,6 +268,7 @@ func (s *Service) openProxied(ctx context.Context, open *meshpb.Open) (signal.Se
 	}
 	j.Region, j.RemoteAddr, j.SinglePC, j.Entry = open.Region, open.RemoteAddr, open.SinglePc, open.Entry
 	j.Placement, j.AddrVerified = signal.Placement(open.Placement), open.AddrVerified
+	label.Assign(&s.cfg.Config, j, open.UsageLabel)
 	j.Arrived = j.Arrived.Add(-time.Duration(open.ElapsedMs) * time.Millisecond)
 	return s.openSession(ctx, j, placement.Assignment{Node: s.self, Record: open.Record}, open.TakeOver)
 }

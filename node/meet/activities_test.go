@@ -20,7 +20,6 @@ func TestEveryTableBelongsToAnActivity(t *testing.T) {
 	covered := []string{
 		"admission", "decisions", // all expires within a day
 		"directory", "users", "signin", // the help desk handles these itself
-		"monthly", // no personal data
 	}
 	run(t, withProvider, func(t *testing.T, f *fixture) {
 		for _, a := range f.activities {

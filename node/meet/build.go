@@ -22,7 +22,6 @@ import (
 	"maille/node/meet/directory"
 	"maille/node/meet/groups"
 	"maille/node/meet/helpdesk"
-	"maille/node/meet/monthly"
 	"maille/node/meet/polls"
 	"maille/node/meet/recordings"
 	"maille/node/meet/signin"
@@ -37,7 +36,7 @@ import (
 // New registers the service. Where it is off, the node has no pages, but still enforces the hosts' decisions on the
 // participants that other nodes send to it.
 func New(d feature.Deps, o Options) *Service {
-	s := &Service{deps: d, cfg: d.Config.Meetings, opts: o, usage: monthly.Open(d.Store), started: time.Now()}
+	s := &Service{deps: d, cfg: d.Config.Meetings, opts: o, started: time.Now()}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.users = users.Open(d.Store, s.linkLife())
 	s.api = newRouter(&s.deps, func() bool { return o.CatchUp(s.ctx) }, o.Audit)

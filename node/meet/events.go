@@ -2,7 +2,6 @@ package meet
 
 import (
 	"slices"
-	"time"
 
 	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
@@ -21,10 +20,6 @@ func (s *Service) observe(e *livekit.WebhookEvent) {
 	id, ok := directory.MeetingID(room)
 	if !ok {
 		return
-	}
-	if _, seated := credentials.SeatOf(e.Participant.GetAttributes()); seated || e.Participant == nil {
-		moved := e.Event == events.Left && s.api.BelongsElsewhere(room, e.Participant.GetAttributes())
-		s.usage.Event(e, moved, time.Now())
 	}
 	switch e.Event {
 	case events.Joined:
@@ -67,6 +62,11 @@ func (s *Service) AwaitsGroups(room string) bool {
 	return ok && directory.GroupOf(room) == "" && s.api.AnyOpen(s.api.RoomsOf(id)[1:])
 }
 
+// BelongsElsewhere is webapi.Router.BelongsElsewhere.
+func (s *Service) BelongsElsewhere(room string, attributes map[string]string) bool {
+	return s.api.BelongsElsewhere(room, attributes)
+}
+
 func (s *Service) observeDeparture(d events.Departure) {
 	s.chat.NoteDeparture(d)
 	if id, ok := directory.MeetingID(d.Room); ok && d.Joined {
@@ -76,7 +76,6 @@ func (s *Service) observeDeparture(d events.Departure) {
 
 func (s *Service) observeConnection(e connevent.Event) {
 	if _, ok := directory.MeetingID(e.Join.Room); ok {
-		s.usage.Connection(e)
 		s.controls.NoteConnection(e)
 	}
 }

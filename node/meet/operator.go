@@ -62,9 +62,6 @@ func (s *Service) TestSignIn(ctx context.Context, id string) (*adminpb.SignInTes
 	return s.api.Checker.SignIn.Test(ctx, id, s.deps.Config.MeetingsURL())
 }
 
-// Usage returns the use of the service by month.
-func (s *Service) Usage() (*adminpb.UsageResponse, error) { return s.usage.Report() }
-
 func asOperator(ctx context.Context) context.Context { return api.OnBehalfOf(ctx, "operator", "") }
 
 func (s *Service) named(q *adminpb.MeetingRequest) (*meetpb.Meeting, error) {

@@ -21,7 +21,6 @@ import (
 	"maille/node/meet/directory"
 	"maille/node/meet/groups"
 	"maille/node/meet/helpdesk"
-	"maille/node/meet/monthly"
 	"maille/node/meet/polls"
 	"maille/node/meet/recordings"
 	"maille/node/meet/streaming"
@@ -69,7 +68,6 @@ type Service struct {
 	cfg   config.Meetings
 	opts  Options
 	users *users.Registry
-	usage *monthly.Counter
 	desk  *helpdesk.Desk
 
 	admission   *admission.Service
@@ -138,9 +136,6 @@ func (s *Service) Start() {
 	s.repeat("deferred users", users.RetryInterval, func(time.Time) { s.users.Retry(s.ctx, s.opts.CatchUp, s.api.Checker.SignIn.Ended) })
 	s.repeat("attachment records", attachments.SyncInterval, func(time.Time) { s.attachments.Sync(s.ctx) })
 	s.repeat("meeting expiry", directory.PurgeInterval, s.purge)
-	s.repeat("meeting usage", monthly.FlushInterval, func(time.Time) {
-		_ = s.usage.Flush() // maille status reports a full quota
-	})
 }
 
 func (s *Service) repeat(name string, interval time.Duration, fn func(now time.Time)) {
@@ -162,5 +157,5 @@ func (s *Service) repeat(name string, interval time.Duration, fn func(now time.T
 func (s *Service) Close() error {
 	s.cancel()
 	s.wg.Wait()
-	return s.usage.Flush()
+	return nil
 }

@@ -10,28 +10,6 @@ import (
 	sessionspb "maille/proto/sessions"
 )
 
-// The outcomes of a join. They are label values, and must not change.
-const (
-	connected = "connected"
-	failed    = "failed"
-	abandoned = "abandoned"
-)
-
-// joinOutcome returns "" unless the event concludes a join. A takeover from another node is not a join.
-func joinOutcome(e connevent.Event) string {
-	switch {
-	case e.Join.Reconnect:
-		return ""
-	case e.Kind == connevent.Connected:
-		return connected
-	case e.Kind != connevent.Ended || e.Connected:
-		return ""
-	case e.JoinFailed():
-		return failed
-	}
-	return abandoned
-}
-
 // Metrics is the prometheus.Collector of call quality. Queries get the region from target_info.
 type Metrics struct {
 	rtt                         prometheus.Histogram
@@ -63,7 +41,7 @@ func NewMetrics() *Metrics {
 		}),
 		joins: counter("maille_session_joins_total",
 			"Admitted joins, by whether their media connected. A join is abandoned if the client leaves within 4 s, or before it has sent its SDP.",
-			"outcome", connected, failed, abandoned),
+			"outcome", connevent.JoinConnected, connevent.JoinFailed, connevent.JoinAbandoned),
 		seconds: counter("maille_session_seconds_total", "Time that participants spent connected to this node, by call quality.",
 			"quality", "good", "fair", "poor"),
 		poorSeconds: counter("maille_session_poor_seconds_total", "Participant time with poor quality, by cause.",

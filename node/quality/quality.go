@@ -32,7 +32,7 @@ func (s *Service) observe(e connevent.Event) {
 	if e.Kind == connevent.Sampled {
 		s.metrics.addSample(e.Sample)
 		s.recent.add(e.At, e.Sample)
-	} else if outcome := joinOutcome(e); outcome != "" {
+	} else if outcome := e.JoinOutcome(); outcome != "" {
 		s.metrics.joins.WithLabelValues(outcome).Inc()
 	}
 }

@@ -75,7 +75,7 @@ func (s *Service) observe(e connevent.Event) {
 	switch {
 	case e.Kind == connevent.Refused:
 		s.history.update(s.deps.Cluster.AgreedNow(), func(t *adminpb.TrendSample) { t.RefusedJoins++ })
-	case e.JoinFailed():
+	case e.JoinOutcome() == connevent.JoinFailed:
 		s.history.update(s.deps.Cluster.AgreedNow(), func(t *adminpb.TrendSample) { t.UnconnectedJoins++ })
 	}
 }

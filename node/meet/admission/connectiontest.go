@@ -7,6 +7,7 @@ import (
 
 	"maille/node/api"
 	"maille/node/auth"
+	"maille/node/meet/directory"
 	"maille/node/meet/webapi"
 	"maille/proto/livekit"
 )
@@ -26,7 +27,7 @@ func (s *Service) testConnection(c *webapi.Call) (any, error) {
 	if err := s.api.Limits.Test(c); err != nil {
 		return nil, err
 	}
-	grants := &auth.Grants{RoomJoin: true, Room: c.Room + "-test"}
+	grants := &auth.Grants{RoomJoin: true, Room: directory.TestRoom(c.Room)}
 	grants.SetPermission(&livekit.ParticipantPermission{
 		CanPublish: true, CanPublishSources: []livekit.TrackSource{livekit.TrackSource_CAMERA},
 	})

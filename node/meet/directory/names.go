@@ -139,6 +139,19 @@ func GroupRoom(id, group string) string {
 	return RoomName(id) + groupInfix + group
 }
 
+// testSuffix ends the name of the room in which a meeting's invitees test their connections.
+const testSuffix = "-test"
+
+// TestRoom returns the name of the room for connection tests beside a meeting's main room.
+func TestRoom(room string) string { return room + testSuffix }
+
+// IsTestRoom reports whether a room is named like a result of TestRoom.
+func IsTestRoom(room string) bool {
+	main, isTest := strings.CutSuffix(room, testSuffix)
+	_, isMeeting := MeetingID(main)
+	return isTest && isMeeting
+}
+
 // MeetingID reports whether a room is named like a meeting's main room, or like one of its groups. The meeting may not
 // exist.
 func MeetingID(room string) (id string, ok bool) {

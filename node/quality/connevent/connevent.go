@@ -62,9 +62,26 @@ type Event struct {
 	Crash Crash
 }
 
-// JoinFailed reports whether the event concludes a join whose client has tried in vain to connect its media.
-func (e Event) JoinFailed() bool {
-	return e.Kind == Ended && !e.Connected && e.Stalled && !e.Join.Reconnect
+// The outcomes of a join. They are the values of a metric label, and must not change.
+const (
+	JoinConnected = "connected"
+	JoinFailed    = "failed"
+	JoinAbandoned = "abandoned"
+)
+
+// JoinOutcome returns "" unless the event concludes an admitted join. A takeover from another node is not a join.
+func (e Event) JoinOutcome() string {
+	switch {
+	case e.Join.Reconnect:
+		return ""
+	case e.Kind == Connected:
+		return JoinConnected
+	case e.Kind != Ended || e.Connected:
+		return ""
+	case e.Stalled:
+		return JoinFailed
+	}
+	return JoinAbandoned
 }
 
 // Crash says what has crashed. LiveKit's protocol has no reason for that, and calls it STATE_MISMATCH. The values are

@@ -77,7 +77,7 @@ func (c *connection) record(e connevent.Event) {
 func describe(e connevent.Event) *pb.Session {
 	j, c := e.Join, e.Join.Client
 	return &pb.Session{
-		Sid: e.Sid, Identity: j.Identity, User: j.Claims.User, Room: j.Room, RoomSid: e.RoomSid, AllowedRegions: e.Regions,
+		Sid: e.Sid, Identity: j.Identity, User: j.Claims.User, Label: j.Claims.Label, Room: j.Room, RoomSid: e.RoomSid, AllowedRegions: e.Regions,
 		Kind: strings.ToLower(j.Claims.ParticipantKind().String()), StartMs: e.At.UnixMilli(),
 		Placement: string(j.Placement), Prefix: j.RemoteAddr, TraceId: j.TraceID,
 		Client: &pb.Client{

@@ -28,6 +28,7 @@ func summary(p *pb.Session) []slog.Attr {
 	}
 	fields := []slog.Attr{
 		slog.String("room", p.Room), slog.String("room_sid", p.RoomSid), slog.String("identity", p.Identity), slog.String("sid", p.Sid),
+		slog.String("label", p.Label),
 		versioned("sdk", c.GetSdk(), c.GetVersion()), versioned("browser", c.GetBrowser(), c.GetBrowserVersion()),
 		versioned("os", c.GetOs(), c.GetOsVersion()),
 		slog.String("prefix", p.Prefix), slog.String("transport", p.Transport),

@@ -16,6 +16,7 @@ import (
 	"maille/node/meet/attachments"
 	"maille/node/meet/webapi"
 	"maille/node/quality"
+	"maille/node/quality/monthly"
 	"maille/node/quality/sessions"
 	"maille/node/scalein"
 	"maille/node/sip"
@@ -54,6 +55,7 @@ func (s sample) featureCollectors() []prometheus.Collector {
 		ingress.NewMetrics(returning(s.ingress)),
 		webapi.NewMetrics(),
 		attachments.NewMetrics(returning[int64](0)),
+		monthly.NewMetrics([]string{"justice"}),
 		nearest.NewMetrics(),
 		quality.NewMetrics(),
 		rebalance.NewMetrics(returning[uint64](2)),

@@ -93,6 +93,7 @@ var sections = []struct {
 	}},
 	{"Rooms and signalling", "", []string{"rooms_", "participants_", "tracks_", "subscriptions_", "signal_", "placement_"}},
 	{"Clients and media", "[Limits](limits.md) lists what a node rejects.", []string{"client_", "packets_", "session_"}},
+	{"Usage by label", "They exist only while [labels](usage.md) are configured, and leave out phone calls.", []string{"usage_"}},
 	{"Links between nodes", "´peer´ is the name of the other node. Once a node has seen more than 32 nodes, it merges the series of each region's peers under ´REGION/*´, until it restarts: durations and ratios are the highest of the region, and the others its sum. A link that is down keeps its own ´maille_link_up´, and ´maille status --all´ shows every link.", []string{"link_", "cut_off"}},
 	{"Raft and gossip", "", []string{"raft_", "gossip_"}},
 	{"Store", "[Store quotas](limits.md#store-quotas) lists the values of ´table´.", []string{"store_"}},

@@ -11,7 +11,7 @@ import (
 var briefFields = func() (set uint64) {
 	fields := new(pb.Session).ProtoReflect().Descriptor().Fields()
 	for _, name := range []protoreflect.Name{
-		"sid", "identity", "user", "room", "room_sid", "start_ms", "end_ms", "live", "join_failure", "allowed_regions", "region", "prefix", "totals", "findings",
+		"sid", "identity", "user", "room", "room_sid", "start_ms", "end_ms", "live", "join_failure", "allowed_regions", "region", "prefix", "label", "totals", "findings",
 	} {
 		set |= 1 << fields.ByName(name).Number()
 	}

@@ -31,7 +31,7 @@ func Matches(p *pb.Session, q *pb.ListRequest) bool {
 		return want == "" || want == got || slices.Contains(more, got)
 	}
 	return q == nil || (equal(q.Identity, p.Identity, q.MoreIdentities...) || equal(q.Identity, p.User, q.MoreIdentities...)) &&
-		equal(q.Room, p.Room, q.MoreRooms...) && equal(q.RoomSid, p.RoomSid) && equal(q.Prefix, p.Prefix) &&
+		equal(q.Room, p.Room, q.MoreRooms...) && equal(q.RoomSid, p.RoomSid) && equal(q.Prefix, p.Prefix) && equal(q.Label, p.Label) &&
 		p.EndMs >= q.SinceMs && (q.UntilMs == 0 || p.StartMs <= q.UntilMs) &&
 		(!q.PoorOnly || p.JoinFailure != "" || p.Totals.GetPoorMs() > 0)
 }
@@ -64,6 +64,7 @@ func Merge(parts []*pb.Session) *pb.Session {
 		s.EndMs, s.Live, s.LeaveReason = max(s.EndMs, p.EndMs), p.Live, p.LeaveReason
 		s.Node, s.Region, s.EntryNode, s.Placement = p.Node, p.Region, p.EntryNode, p.Placement
 		s.Prefix, s.Transport = cmp.Or(p.Prefix, s.Prefix), cmp.Or(p.Transport, s.Transport)
+		s.Label = cmp.Or(s.Label, p.Label)
 		if p.Transport != "" { // a v1.4.0 node records no key exchange, and did not use the previous one
 			s.DtlsVersion, s.KeyExchange = p.DtlsVersion, p.KeyExchange
 		}
