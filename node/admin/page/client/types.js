@@ -87,6 +87,7 @@
  * @property {string} [identity]
  * @property {string} [user]
  * @property {string} [user_name]
+ * @property {string} [label]
  * @property {string} [room]
  * @property {string} [room_sid]
  * @property {string} [title]

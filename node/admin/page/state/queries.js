@@ -11,7 +11,7 @@ import { addNames } from "./names.js";
  * @typedef {{session?: Session, samples?: Sample[], coverage?: Coverage}} SessionReport
  * @typedef {{users?: User[], meetings?: Meeting[], truncated?: boolean}} Matches
  * @typedef {{user: User, meetings?: Meeting[], sign_ins?: number} & Partial<SessionList>} UserReport
- * @typedef {{csv: string[], csv_fr: string[]}} Usage
+ * @typedef {{csv: string[], csv_fr: string[], label_csv?: string[], label_csv_fr?: string[]}} Usage
  *
  * @typedef {{view: "sessions" | "meeting"} & SessionList | {view: "networks"} & NetworkList |
  *   {view: "session"} & SessionReport | {view: "users"} & Matches | {view: "user"} & UserReport |
@@ -48,9 +48,9 @@ async function withNames(found) {
 /** @type {Map<string | undefined, Route>} by the parameter "view" */
 export const ROUTES = new Map(Object.entries(/** @satisfies {Record<Result["view"], Route>} */ ({
   sessions: {
-    title: "Sessions", fields: ["identity", "room", "network", "period", "poor"], period: "7d",
-    load: ({ identity, room, network, poor, page }, since) => listSessions({
-      identity, room, prefix: network?.trim(), since_ms: since, poor_only: Boolean(poor), page_token: page,
+    title: "Sessions", fields: ["identity", "room", "network", "label", "period", "poor"], period: "7d",
+    load: ({ identity, room, network, label, poor, page }, since) => listSessions({
+      identity, room, label, prefix: network?.trim(), since_ms: since, poor_only: Boolean(poor), page_token: page,
     }, ROW_LIMIT).then(withNames),
   },
   networks: {

@@ -25,6 +25,7 @@ const TEXT_FIELDS = {
   identity: { label: "Identity", id: "identity", placeholder: "or name, or address" },
   room: { label: "Room", placeholder: "or title, or link" },
   network: { label: "Network", placeholder: "Address or prefix" },
+  label: { label: "Usage label" },
 };
 
 /**

@@ -47,6 +47,7 @@ function summary(s) {
   return h("section", {},
     h("p", { class: "verdict" }, badge(gradeOf(s)), " ", verdictText(s)),
     descriptions("facts", {
+      "Usage label": s.label,
       "Started": dateTime(s.start_ms),
       "Duration": sessionDuration(s),
       "Client":

@@ -66,15 +66,32 @@ const download = (lines, end, label) => h("a", {
   download: "usage.csv", href: `data:text/csv;charset=utf-8,${encodeURIComponent(lines.join(end) + end)}`,
 }, label);
 
+const MONTH_COLUMNS = ["Month (UTC)", "#Meetings", "#Participants", "#Participant minutes", "#Poor calls (%)"];
+const LABEL_COLUMNS =
+  ["Month (UTC)", "Label", "#Meetings", "#Participants", "#Participant minutes", "#Failed joins", "#Poor calls (%)"];
+
+/** @type {(csv: string[]) => string[][]} newest month first */
+const usageRows = (csv) => csv.slice(1).map((line) => line.split(",")).sort(([a], [b]) => b.localeCompare(a));
+
+/** @type {(columns: string[], rows: Child[][], csv: string[], french: string[]) => Child} */
+const usageTable = (columns, rows, csv, french) => [
+  h("div", { class: "wide", tabindex: 0 }, table(columns, rows.map((cells) => ({ cells })))),
+  h("p", {}, download(csv, "\n", "Download as CSV")),
+  h("p", {}, download(french, "\r\n", "Download for a French spreadsheet")),
+];
+
 /** @param {import("../state/queries.js").Usage} usage */
-export function usageView({ csv, csv_fr: french }) {
-  const rows = csv.slice(1).reverse().map((line) => ({ key: line, cells: line.split(",") }));
-  if (rows.length === 0) return { body: emptyState("No meeting of the meeting service has been held yet") };
+export function usageView({ csv, csv_fr, label_csv = [], label_csv_fr = [] }) {
+  const months = usageRows(csv), labels = usageRows(label_csv);
+  if (months.length === 0) return { body: emptyState("No meeting has been held yet") };
+  const linked = labels.map(([month, label, ...counts]) => [month, viewLink("sessions", { label }, label), ...counts]);
   return {
-    body: h("section", {},
-      h("div", { class: "wide", tabindex: 0 },
-        table(["Month (UTC)", "#Meetings", "#Participants", "#Participant minutes", "#Poor calls (%)"], rows)),
-      h("p", {}, download(csv, "\n", "Download as CSV")),
-      h("p", {}, download(french, "\r\n", "Download for a French spreadsheet"))),
+    body: [
+      h("section", {}, usageTable(MONTH_COLUMNS, months, csv, csv_fr)),
+      labels.some(([, label]) => label !== "other") && h("section", {},
+        h("h2", {}, "By label"),
+        h("p", { class: "small" }, "A meeting counts for each label that took part. Small groups count as other."),
+        usageTable(LABEL_COLUMNS, linked, label_csv, label_csv_fr)),
+    ],
   };
 }
