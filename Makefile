@@ -58,7 +58,7 @@ page-dev: ## serve the pages of a running maille dev from their sources, with so
 	go run -C deploy/bundler . -listen 127.0.0.1:7870 $(TARGET:%=-node %)
 
 docs: ## regenerate the reference pages, deploy/maille.yaml and the chart's schema; go test fails while one of them is stale
-	go test ./node/api ./node/config ./node/config/migrate ./node/telemetry/metrics ./cmd/maille -run '^Test(ReferencePage|DeployedSample|ChartSchema)$$' -write
+	go test ./node/api ./node/config ./node/config/migrate ./node/telemetry/metrics ./cmd/maille -run '^Test(ReferencePage|DeployedSample|ChartSchema|PlanExamples)$$' -write
 
 picture: effects build $(NODE_MODULES) ## regenerate the screenshots of the README and the user guide (requires root)
 	node bench/e2e/run.mjs pictures
@@ -258,7 +258,10 @@ bench-national: ## simulate a Monday morning in the 18 regions of France, and th
 	FULL_TESTS=1 go test -count=1 -v -timeout 1h -run '^TestMondayMorning$$' ./bench/scale -monday-nodes $(NATIONAL_NODES)
 
 bench-placement: ## compare participant placement with three simple strategies (nearest node, first participant's node, any node) over a working day of 200,000 users
-	go test -count=1 -v -run '^TestPlacementIsBetterThanSimpleOnes$$' ./placement/policy -people 200000
+	go test -count=1 -v -run '^TestPlacementIsBetterThanSimpleOnes$$' ./bench/load/sizing -people 200000
+
+bench-plan: ## compare a prediction of maille bench plan with a real run in three regions (3 min)
+	FULL_TESTS=1 go test -count=1 -v -run '^TestAgainstARealRun$$' ./bench/load/sizing
 
 bench-nearest: build $(NODE_MODULES) ## check that browsers in six networks get their nearest region behind one URL, also after the delays change (3 min, requires root)
 	node bench/e2e/run.mjs nearest

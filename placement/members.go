@@ -114,7 +114,7 @@ func (m membership) nextVoter() (membershipChange, bool) {
 		case !m.staying(s.Name) || !slices.Contains(want, s.Name):
 		case !m.staying(m.self):
 			return membershipChange{Log.Transfer, "transfer", s, "the leader is stopping"}, true
-		case !slices.Contains(want, m.self) && regionDistances(m.view).central(m.region(s.Name), true):
+		case !slices.Contains(want, m.self) && policy.RegionDistances(m.view).Central(m.region(s.Name), true):
 			return membershipChange{Log.Transfer, "transfer", s, "the leader's region is remote"}, true
 		}
 	}
@@ -205,7 +205,7 @@ func (m membership) wantedVoters() []string {
 		candidates       []policy.Candidate
 		missing, stopped []string
 	)
-	distances := regionDistances(m.view)
+	distances := policy.RegionDistances(m.view)
 	for _, s := range m.servers {
 		switch {
 		case !s.Voter && (!m.staying(s.Name) || handover && !m.ready(s)):
@@ -214,7 +214,7 @@ func (m membership) wantedVoters() []string {
 		case m.running(s.Name) || !changing && m.observed.missingFor(s.Name) < replaceVoterAfter:
 			region := m.region(s.Name)
 			candidates = append(candidates, policy.Candidate{
-				Name: s.Name, Region: region, Central: distances.central(region, s.Voter), Votes: s.Voter, Leads: s.Name == m.self,
+				Name: s.Name, Region: region, Central: distances.Central(region, s.Voter), Votes: s.Voter, Leads: s.Name == m.self,
 			})
 		default:
 			missing = append(missing, s.Name)
@@ -248,7 +248,7 @@ const (
 // betterLeader returns the voter with the lowest median RTT to all nodes, if that RTT is significantly lower than the
 // current leader's.
 func (m membership) betterLeader() (consensus.Server, bool) {
-	mine, ok := medianRTT(m.view, m.self)
+	mine, ok := policy.MedianRTT(m.view, m.self)
 	if !ok || mine < leaderMinRTT {
 		return consensus.Server{}, false
 	}
@@ -259,7 +259,7 @@ func (m membership) betterLeader() (consensus.Server, bool) {
 		if !s.Voter || s.Name == m.self || !ok || n.State != view.Serving || !m.ready(s) {
 			continue
 		}
-		if d, ok := medianRTT(m.view, s.Name); ok && d < limit {
+		if d, ok := policy.MedianRTT(m.view, s.Name); ok && d < limit {
 			best, found, limit = s, true, d
 		}
 	}
@@ -282,19 +282,3 @@ func longestVoterRTT(v view.Snapshot, servers []consensus.Server) time.Duration 
 // maxRTT is the highest RTT that Raft's timeouts adapt to, roughly the time a packet needs to circle the globe twice.
 // It prevents a bogus value from gossip from making elections arbitrarily slow.
 const maxRTT = 600 * time.Millisecond
-
-// medianRTT returns the median RTT from a node to the other nodes. It returns false if fewer than half of those RTTs
-// are known.
-func medianRTT(v view.Snapshot, node string) (time.Duration, bool) {
-	var all []time.Duration
-	for _, n := range v.Nodes {
-		if d, ok := v.RTT[view.Pair(node, n.Name)]; ok && n.Name != node {
-			all = append(all, d)
-		}
-	}
-	if len(all) == 0 || 2*len(all) < len(v.Nodes)-1 {
-		return 0, false
-	}
-	slices.Sort(all)
-	return all[len(all)/2], true
-}

@@ -61,7 +61,8 @@ var clockCalls = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc"
 
 // pure lists the directories of packages that must take the current time as an argument.
 var pure = []string{
-	"bench/load/ledger", "bench/load/netpath", "bench/load/script", "bench/robustness/schedule", "bench/speech/score",
+	"bench/load/ledger", "bench/load/netpath", "bench/load/script", "bench/load/sizing",
+	"bench/robustness/schedule", "bench/speech/score",
 	"mesh/view",
 	"node/agent/jobplan",
 	"node/config/migrate",

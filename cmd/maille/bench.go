@@ -34,7 +34,7 @@ How to read the report:  maille help load`,
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(benchRunCommand(), benchCapacityCommand(), benchListCommand(), benchSampleCommand(), benchCompareCommand(), benchVersusCommand(), benchTableCommand(), benchAgentCommand())
+	cmd.AddCommand(benchRunCommand(), benchCapacityCommand(), benchPlanCommand(), benchListCommand(), benchSampleCommand(), benchCompareCommand(), benchVersusCommand(), benchTableCommand(), benchAgentCommand())
 	return cmd
 }
 

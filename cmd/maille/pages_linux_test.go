@@ -27,7 +27,7 @@ var block = regexp.MustCompile("(?ms)^```(sh|yaml)\n(.*?)^```")
 var skippedCommands = regexp.MustCompile(`/etc/maille|^maille (dev|page-server|speech|minutes|` +
 	`config (import|check) livekit|audit verify|node token|meeting (setup|test-sign-in)|` +
 	`user (show|sign-out|export|transfer|erase)|keys (add --replaces|withdraw|rotate certificates)|` +
-	`bench (run|capacity|versus|agent|compare))\b`)
+	`bench (run|capacity|versus|agent|compare|plan users\.csv))\b`)
 
 // pages returns the language and text of the code blocks in each manual page.
 func pages(t *testing.T) map[string][][]string {

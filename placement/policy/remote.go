@@ -1,4 +1,4 @@
-package placement
+package policy
 
 import (
 	"maps"
@@ -19,15 +19,15 @@ const (
 	centralRTT = 30 * time.Millisecond
 )
 
-// distances holds by how much each region's median RTT to the nodes exceeds the lowest of any region. Regions without
+// Distances holds by how much each region's median RTT to the nodes exceeds the lowest of any region. Regions without
 // enough measurements are absent.
-type distances map[string]time.Duration
+type Distances map[string]time.Duration
 
-// regionDistances takes the best node of each region, so that an overloaded node's slow replies do not count.
-func regionDistances(v view.Snapshot) distances {
-	d := make(distances)
+// RegionDistances takes the best node of each region, so that an overloaded node's slow replies do not count.
+func RegionDistances(v view.Snapshot) Distances {
+	d := make(Distances)
 	for _, n := range v.Nodes {
-		if rtt, ok := medianRTT(v, n.Name); ok {
+		if rtt, ok := MedianRTT(v, n.Name); ok {
 			if best, seen := d[n.Region]; !seen || rtt < best {
 				d[n.Region] = rtt
 			}
@@ -42,12 +42,28 @@ func regionDistances(v view.Snapshot) distances {
 	return d
 }
 
-// central reports whether a server is among the preferred voters. In doubt, a voter is and any other server is not, so
+// Central reports whether a server is among the preferred voters. In doubt, a voter is and any other server is not, so
 // that nothing changes.
-func (d distances) central(region string, votes bool) bool {
+func (d Distances) Central(region string, votes bool) bool {
 	distance, known := d[region]
 	if votes {
 		return distance <= remoteRTT
 	}
 	return known && distance <= centralRTT
+}
+
+// MedianRTT returns the median RTT from a node to the other nodes. It returns false if fewer than half of those RTTs
+// are known.
+func MedianRTT(v view.Snapshot, node string) (time.Duration, bool) {
+	var all []time.Duration
+	for _, n := range v.Nodes {
+		if d, ok := v.RTT[view.Pair(node, n.Name)]; ok && n.Name != node {
+			all = append(all, d)
+		}
+	}
+	if len(all) == 0 || 2*len(all) < len(v.Nodes)-1 {
+		return 0, false
+	}
+	slices.Sort(all)
+	return all[len(all)/2], true
 }
