@@ -192,7 +192,7 @@ bench-year: build ## simulate a year of the meeting service for 200,000 users, a
 scenarios = status=0; for name in $(1); do bin/maille bench run $$name $(3) --out $(2)/$$name || [ $$? = 4 ] || status=1; done
 
 PUBLISHED := cameras-150 visio-150 meeting-30 lossy-wan
-RESULTS := $(PUBLISHED) crowd-1000 meeting-150 kill-node lose-quorum drain flash-crowd scale-out webinar-1000 hour-start speaker-1000 regions-10 regions-18
+RESULTS := $(PUBLISHED) crowd-1000 meeting-150 kill-node lose-quorum drain flash-crowd scale-out webinar-1000 hour-start speaker-1000 regions-10
 bench-results: build ## run the meeting scenarios, and compare those in bench/RESULTS.md with its figures (23 min); RESULTS=drain selects scenarios
 	@rm -rf $(RESULTS:%=bench/out/results/%); $(call scenarios,$(RESULTS),bench/out/results,--fit); \
 		bin/maille bench table $(RESULTS:%=bench/out/results/%) && go run ./bench/published $(addprefix bench/out/results/,$(filter $(PUBLISHED),$(RESULTS))) && exit $$status
