@@ -188,7 +188,7 @@ func TestCardinality(t *testing.T) {
 		"region": 1, "node": 2, "service_name": 1, "service_version": 1,
 		"domain": 2, "peer": 255, "kind": 2, "resource": 2, "work": 3, "unit": 12, "feature": 2,
 		"direction": 2, "of": 2, "origin": 2, "where": 6,
-		"event": 7 + 3 + 6 + 6, "result": 6 + 5, "reason": int(relay.NumDrops) + 4 + 8 + 5,
+		"event": 7 + 3 + 6 + 6, "side": 2, "result": 6 + 5 + 1, "reason": int(relay.NumDrops) + 4 + 8 + 5,
 		"outcome": len(outcomes) + 2 + 3 + 2, "state": 3 + 2, "transport": 3, "table": 2, "action": 2, "cause": 2 + 6 + 4 + 4,
 		"quality": 3, "transfer": 3, "dtls_version": 2, "key_exchange": 4, "label": 2,
 	}
@@ -228,7 +228,7 @@ func TestCardinality(t *testing.T) {
 	if per := (all - two) / 253; per > 45 {
 		t.Errorf("%d series for each peer", per)
 	}
-	if base := two - 2*45; base > 243+2*8 { // with two usage labels
+	if base := two - 2*45; base > 258+2*8 { // with two usage labels
 		t.Errorf("%d series without any peer", base)
 	}
 }
