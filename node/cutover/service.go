@@ -19,7 +19,8 @@ import (
 )
 
 var (
-	ruleKind = store.Kind{Name: "cutover rules", Prefix: "cutover-rule/", MaxEntries: 1, MaxBytes: 1 << 20, Operator: true, Life: store.Forever}
+	// There is one rule. The spare entry keeps the table from being reported as full.
+	ruleKind = store.Kind{Name: "cutover rules", Prefix: "cutover-rule/", MaxEntries: 2, MaxBytes: 1 << 20, Operator: true, Life: store.Forever}
 	// The leader releases assignments. Their lifetime only removes those that remain when cutover.url is unset. A room that
 	// outlives it is assigned again to the side on which it runs.
 	assignmentKind = store.Kind{
