@@ -84,23 +84,32 @@ func meetingUsageCommand() *cobra.Command {
 	}, func(ctx context.Context, c meshrpc.AdminClient, _ []string) (*adminpb.UsageResponse, error) {
 		return c.Usage(ctx, new(adminpb.UsageRequest))
 	}, func(w io.Writer, _ []string, res *adminpb.UsageResponse) error {
-		lines, inFrench, end := res.Csv, res.CsvFr, "\n"
-		if byLabel {
-			lines, inFrench = res.LabelCsv, res.LabelCsvFr
-		}
-		if french {
-			lines, end = inFrench, "\r\n"
-		}
-		if len(lines) == 0 {
-			return errors.New("the node is too old for --by-label or --french; upgrade it, or leave out the flag")
-		}
-		_, err := fmt.Fprint(w, strings.Join(lines, end), end)
-		return err
+		return printUsageCSV(w, res, byLabel, french)
 	})
 	cmd.Flags().BoolVar(&byLabel, "by-label", false, "print a line for each month and usage label, which includes failed joins")
 	cmd.Flags().BoolVar(&french, "french", false,
 		"write semicolons, decimal commas and headings for a French spreadsheet")
 	return cmd
+}
+
+func printUsageCSV(w io.Writer, res *adminpb.UsageResponse, byLabel, french bool) error {
+	lines, inFrench, end := res.Csv, res.CsvFr, "\n"
+	if byLabel {
+		lines, inFrench = res.LabelCsv, res.LabelCsvFr
+	}
+	if french {
+		lines, end = inFrench, "\r\n"
+	}
+	if len(lines) == 0 {
+		return errors.New("the node is too old for --by-label or --french; upgrade it, or leave out the flag")
+	}
+	const byteOrderMark = "\ufeff"
+	text := strings.Join(lines, end)
+	if rest, ok := strings.CutPrefix(text, escape(byteOrderMark)); ok { // see escapeResponses
+		text = byteOrderMark + rest
+	}
+	_, err := fmt.Fprint(w, text, end)
+	return err
 }
 
 func oneMeetingCommand(
