@@ -101,7 +101,7 @@ groups:
           description: The node follows the others meanwhile. Check its time synchronisation.
 
       - alert: MailleLinkLossy
-        expr: maille_link_loss_ratio > 0.05 and rate(maille_link_datagrams_total{outcome="arrived"}[5m]) > 20
+        expr: maille_link_loss_ratio > 0.05 and ignoring (outcome) rate(maille_link_datagrams_total{outcome="arrived"}[5m]) > 20
         for: 5m
         labels: {severity: ticket}
         annotations:

@@ -67,3 +67,15 @@ tests:
         eval_time: 8m
         exp_samples: [{labels: '{instance="lyon-1"}', value: 1}]
       - {expr: 'ALERTS{alertname="MailleAuditIncomplete"}', eval_time: 20m, exp_samples: []}
+
+  # The links to lyon-1 and brest-1 are equally lossy, but the second sends too little to judge.
+  - interval: 1m
+    input_series:
+      - {series: 'maille_link_loss_ratio{job="maille", instance="paris-1", peer="lyon-1"}', values: 0.1+0x20}
+      - {series: 'maille_link_loss_ratio{job="maille", instance="paris-1", peer="brest-1"}', values: 0.1+0x20}
+      - {series: 'maille_link_datagrams_total{job="maille", instance="paris-1", peer="lyon-1", outcome="arrived"}', values: 0+6000x20}
+      - {series: 'maille_link_datagrams_total{job="maille", instance="paris-1", peer="brest-1", outcome="arrived"}', values: 0+60x20}
+    promql_expr_test:
+      - expr: count by (peer) (ALERTS{alertname="MailleLinkLossy", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{peer="lyon-1"}', value: 1}]
