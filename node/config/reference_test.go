@@ -105,7 +105,7 @@ var sectionTitles = map[string]string{
 	"destinations": "Destinations", "capacity": "Capacity",
 	"https": "HTTPS", "audio": "Active speakers", "limit": "Limits", "ingress": "Ingress",
 	"transcribe": "Subtitles", "cutover": "Cutover",
-	"meetings":   "Meeting service", "meetings.oidc": "Sign-in",
+	"meetings": "Meeting service", "meetings.oidc": "Sign-in",
 }
 
 func referencePage(t *testing.T) string {
