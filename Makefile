@@ -122,6 +122,9 @@ bursts: build bin/maille-released python-sdks $(NODE_MODULES) ## check the guara
 upgrade-test: $(NODE_MODULES) ## do a rolling upgrade from the released version to this one and back during a meeting (8 min)
 	@deploy/upgrade-test.sh
 
+cutover-test: build ## switch 200 rooms from PEER=/path/to/livekit-server to three nodes and back, while a node is killed (3 min); ARGS='-seed 7' selects other rooms
+	PEER='$(PEER)' bench/switchover.sh $(ARGS)
+
 broken-test: build ## check that maille bench fails on broken deployments, and passes on healthy ones (4 min)
 	go test ./bench/broken -count=1 -v -parallel 6 -maille $(CURDIR)/bin/maille $(ARGS)
 
