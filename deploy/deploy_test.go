@@ -84,6 +84,8 @@ func TestPorts(t *testing.T) {
 var notSettings = []string{
 	"queue_full", "raft.db", "node.yaml", "mesh.yaml", "livekit.yaml", "maille.regions",
 	"admin_call", "admin_call_refused", "api_call_refused", "join_refused",
+	"no_audio", "process_max_fds", "process_open_fds", // metrics
+	"autoscaling.enabled", "zones.spread", // values of the chart
 }
 
 // Every setting mentioned in the operator docs exists and is written with its section prefix.

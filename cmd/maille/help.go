@@ -64,6 +64,8 @@ func topicName(page string) string {
 		return "configuration"
 	case "sessions":
 		return "history"
+	case "cutover":
+		return "gradual-switch"
 	case "minutes":
 		return "meeting-minutes"
 	}

@@ -22,9 +22,9 @@ import (
 // block matches the code blocks in a page that are meant to be pasted, and captures their language.
 var block = regexp.MustCompile("(?ms)^```(sh|yaml)\n(.*?)^```")
 
-// skippedCommands matches commands that run until stopped, take a long time, or need files, machines or a sign-in
-// provider that the test does not have, and those that would change a node installed on this machine.
-var skippedCommands = regexp.MustCompile(`/etc/maille|^maille (dev|page-server|speech|minutes|` +
+// skippedCommands matches commands that run until stopped, take a long time, or need files, machines, LiveKit
+// or a sign-in provider that the test does not have, and those that would change a node installed on this machine.
+var skippedCommands = regexp.MustCompile(`/etc/maille|^maille (dev|page-server|speech|minutes|cutover|` +
 	`config (import|check) livekit|audit verify|node token|meeting (setup|test-sign-in)|` +
 	`user (show|sign-out|export|transfer|erase)|keys (add --replaces|withdraw|rotate certificates)|` +
 	`bench (run|capacity|versus|agent|compare|plan users\.csv))\b`)
