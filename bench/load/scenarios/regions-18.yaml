@@ -1,4 +1,4 @@
-about: one meeting in the 18 regions of France: 2 participants in each, and 2 cameras
+about: one meeting in the 18 regions of France, with 2 participants each and 2 cameras
 cores: 2
 wan: national
 ramp: 18s
