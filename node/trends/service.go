@@ -1,7 +1,7 @@
 // Package trends keeps the last hour of the cluster's load and failed joins in memory, for the console's overview.
 //
 // Each node records the load of the whole cluster from gossip, and counts its own failed joins, so recording causes no
-// traffic. A report asks the other nodes for their failed joins, and the one that has run longest for the load too,
+// traffic. A report asks the other nodes for their failed joins, and those that have run longest for the load too,
 // which fills the time before this node started.
 package trends
 
@@ -26,6 +26,8 @@ const (
 	recordInterval = sampleInterval / 2
 	// peerTimeout keeps a stalled node from delaying the charts.
 	peerTimeout = 2 * time.Second
+	// loadSources is how many nodes are asked for the load. Gossip still lists one that has just failed.
+	loadSources = 3
 )
 
 // Service records and reports the trends. They contain no personal data.
@@ -103,7 +105,7 @@ func (s *Service) Report(ctx context.Context) *adminpb.Trends {
 	for i, n := range nodes {
 		if n.Name != s.deps.Cluster.Self() {
 			s.deps.Faults.Unit(fault.APICall, func(err error) { errs[i] = err }, "peer", n.Name).Go(&wg, func() {
-				answers[i], errs[i] = reportMethod.Call(ctx, s.deps.Cluster, n.Name, cluster.Scope{}, &adminpb.TrendsRequest{WithLoad: i == 0})
+				answers[i], errs[i] = reportMethod.Call(ctx, s.deps.Cluster, n.Name, cluster.Scope{}, &adminpb.TrendsRequest{WithLoad: i < loadSources})
 			})
 		}
 	}
