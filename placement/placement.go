@@ -3,10 +3,16 @@
 // another node if necessary. While there is no leader, the node that a participant connected to opens new rooms
 // provisionally and commits them later.
 //
+// The first participant in a room, or the first from a region, therefore waits until a majority of the Raft voters have
+// written to disk. So does one whose region's nodes are busy or about to restart.
+//
 // A node that forwards a request to the leader responds only after it has applied the result locally. This gives
 // read-your-writes consistency to a backend that sends its next request to the same node.
 //
-// The leader also maintains the cluster: it chooses the Raft voters, closes empty rooms, and removes dead nodes.
+// The leader also maintains the cluster: it chooses the Raft voters, closes empty rooms, and removes dead nodes. It
+// spreads up to five voters over the regions. Election timeouts grow with the RTT between voters, so a region that is
+// over 50 ms farther from the other nodes than the most central one has a voter only if there are too few other regions
+// (policy/remote.go).
 package placement
 
 import (

@@ -14,6 +14,13 @@
 // every second on the idle links of a large cluster (meshidle.go). The built-in page reads the verdicts at
 // /unresponsive.json.
 //
+// A client therefore notices that its node has silently failed:
+//
+//   - After about 0.5 s if its signalling enters through another node, which then closes the WebSocket.
+//   - After about 0.5 s if it is the built-in page and can reach other nodes, which it asks as soon as a pong is late.
+//   - After 4 s, at its ping timeout, if it is an SDK whose signalling ends on the failed node, unless a load balancer
+//     closes the connection sooner.
+//
 // A Cluster runs on a Transport. Mesh is the production implementation: it owns gossip, Raft, the links and the gRPC port.
 // Package clustertest provides a fake for tests. State that must survive a node failure belongs in package store.
 package cluster

@@ -29,6 +29,15 @@
 // A client that has lost its socket or its media transport resumes its session by sid. If the session was on another node,
 // this node takes it over and keeps the same sids, so that other participants do not notice. See Sessions.
 //
+// The node that serves a session keeps a record of the participant's state, including what the server API has changed,
+// and copies it to the room's other nodes. If the room has no other node, it chooses a standby: a node in the room's
+// allowed regions that receives the records and reliable messages, but no media. The server API acknowledges a change
+// only after those nodes have confirmed their copy, or after 1.5 s (changes.go).
+//
+// A resuming SDK does not describe all of its state, so the client's token carries the rest: the muted tracks
+// (mutes.go), up to 64 data track subscriptions, beyond which it is subscribed to all, and for livekit-client without
+// adaptive stream the requested quality of up to 25 videos.
+//
 // A resume, or a full reconnect with a refreshed token, restores the session's record. If no node supplies it within
 // 500 ms, the session continues from the token, and package changelog merges the changes that arrive later. Each new
 // owner takes a higher fencing number, so clock skew cannot reorder owners. A session that leaves the roster is kept

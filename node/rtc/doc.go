@@ -39,6 +39,8 @@
 //     ms, or 320 ms under heavy loss (the playout-delay extension). The built-in page delays the audio to match.
 //   - After an outage, the node restores its bandwidth estimate, and repairs large losses older than 1 s with a
 //     keyframe.
+//   - A publisher gets transport-cc feedback every 200 ms while its uplink is steady. After packet loss, 20 ms of
+//     queueing or the start of a stream, it gets feedback every 50 ms for 10 s.
 //   - On a congested uplink, send times (abs-send-time) distinguish a queue from a busy computer. For the first 1.5 s,
 //     transport-cc feedback to a simulcast publisher omits losses, whose retransmission would delay the lowest layer.
 //     If the queue persists and audio is at least 10% of the traffic, the node caps the publisher's video with REMB,

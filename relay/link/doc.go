@@ -11,6 +11,7 @@
 // Send path:
 //   - outStream.Push (outstream.go) adds the packet to the session's queue (queue.go). On a busy node, small video then
 //     waits for the node's relay.Cadence, or for other packets, because a wake-up costs more than several datagrams.
+//     The cadence beats every 6 to 8 ms. Audio and higher layers do not wait.
 //   - Session.bundle (bundler.go) packs queued packets into datagrams, at the rate that pacing.go allows.
 //   - lane.write (lane.go) passes them to QUIC.
 //
@@ -41,7 +42,8 @@
 //
 // # Rate control
 //
-// RFC 9002 section 7 allows a sender its own congestion controller. This one reacts as follows:
+// QUIC's usual congestion control would slow down at every lost packet. RFC 9002 section 7 allows a sender its own
+// controller. This one reacts as follows:
 //   - Under random loss, it keeps its rate and repairs the loss.
 //   - Above 25 ms of queueing delay, it limits the rate to what arrives, and raises the limit slowly.
 //   - If loss follows the slowest datagrams, it assumes a shallow buffer, lowers the limit by 15% per round trip, and
@@ -57,10 +59,16 @@
 //     QUIC needs 1,228 with IPv4.
 //   - After 1.2 s without a reply, it closes the link and dials again.
 //
+// To use several cores, a link adds a media connection for every 5,000 datagrams per second, up to four. They share one
+// UDP flow, and a congested link uses only one of them. For every 190 Mbit/s, it adds a connection with a source port
+// of its own, up to seven.
+//
 // All media connections share one rate limit. A track changes between them only between frames, so its packets stay in
 // order. The sender has only two stages, packing and encryption, because splitting it further would reorder packets.
 //
 // # Redundancy
+//
+// A retransmission takes a round trip, which is a visible freeze on a long link, so a lossy link adds redundancy.
 //
 // Each audio packet is sent twice above 2% loss, and three times above 10%. FEC for video and retransmissions starts at
 // 0.02% loss if the RTT is at least 50 ms, and stops after 10 s without loss, so it cannot cover the first loss on a

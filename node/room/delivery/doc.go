@@ -13,6 +13,13 @@
 // When the backlog exceeds its limits, the longest queue of one sender for one reader loses its largest stream or its
 // messages, and the client is told (shed.go). Between nodes, bulk senders have their own lanes (lanes.go).
 //
+// A client is sent only as much as its path delivers in a round trip plus about 50 ms, so that audio and other senders'
+// messages do not wait behind a file (node/rtc/window.go). A file therefore slows down, to about 20 kB per round trip,
+// while other traffic or an overloaded client adds more latency than that.
+//
+// A stream continues after its reader's failover if the new node has served the room, or been its standby, since the
+// missing part was sent, and that was less than a minute ago. Otherwise the node aborts it.
+//
 // # Without a copy of the session
 //
 // After several failures or across a partition, a client can resume on a node that reaches no copy of its session. That

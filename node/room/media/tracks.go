@@ -1,10 +1,3 @@
-// Package media manages the audio and video tracks of a room on one node.
-//
-// A Publisher holds the tracks that one participant publishes, a Subscriber holds the tracks that it receives, and
-// Tracks holds the tracks published on other nodes. This node pulls each remote track only once, from the node chosen
-// by package route, and shares it among its clients and other nodes. Packets flow directly between relay tracks, peer
-// connections and links, not through this package. Unless documented otherwise, all functions must be called from the
-// room's loop.
 package media
 
 import (

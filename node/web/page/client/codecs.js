@@ -1,6 +1,8 @@
 // @ts-check
 // Chooses the video codec: an efficient one that the room allows, and a backup for participants who cannot decode it
 // and for a computer that encodes it too slowly. bench/e2e/quality measures the choice.
+// The backup starts when a subscriber or a recorder needs it, or after 8 s of overload, and stays until the user leaves.
+// Layers use simulcast, because the upper layers of SVC would be encoded and sent even while nobody watches them.
 import { Source } from "./messages.js";
 import { platform } from "../browser/platform.js";
 
