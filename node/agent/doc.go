@@ -46,4 +46,17 @@
 // Jobs are reconciled. A node that was paused or cut off can start a second run of a job, or write an earlier run over
 // a later one. The worker's node of the later run then restores its entry, and every other run is terminated. The
 // webhooks of a run have the same IDs on all nodes.
+//
+// # Edge cases
+//
+//   - Loads are compared in steps of 10%.
+//   - If workers register with the deprecated namespace field, a dispatch starts one job in each namespace.
+//   - At a room's limit, a new dispatch replaces the oldest that was deleted or whose jobs have finished. Failing that,
+//     it replaces an identical one that no worker has accepted for a minute.
+//   - A participant's token gets 401 at /agent, also if it is an agent's.
+//   - An agent that first connects after its job has ended gets 401, so that it does not reopen the room. So does one
+//     that reconnects after its job has ended, while another job uses its identity.
+//   - A job's tokens cannot have video.agent, video.recorder, sha256, kindDetails, the administrative grants of LiveKit
+//     Cloud, or a kind other than standard and agent. Other claims for LiveKit Cloud are omitted. A job that the worker
+//     has simulated gets no tokens.
 package agent

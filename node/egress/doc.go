@@ -42,4 +42,27 @@
 // A panic ends one recording (fail.go), and a recording that kills its nodes is not handed on forever (crashes.go). A new
 // recording must pass plan.Check, quota.go and admission.go. Its media stays in its room's regions (topology.go). Its files
 // stay in its room's scope, and the credentials of the default storage on their node (workspace.go).
+//
+// The nodes of a recording that keeps killing them still build its file, unless two more die of that. Drains and
+// shutdowns do not count.
+//
+// # Edge cases
+//
+//   - A start tries the room's nodes, and then up to three others in its regions. It gives up after four fifths of the
+//     call's timeout. If it fails or its caller hangs up, a recording that has already started is aborted without a
+//     file.
+//   - The file's name changes if later tracks need another container, or if another recording takes it on disk.
+//   - A composite or live output with video holds an encoder while it runs. A transcode after the meeting waits for
+//     one. StopEgress also succeeds while a build is retried.
+//   - A transcoded recording follows the subscribers to a backup codec. Without an AV1 decoder, a recording asks
+//     publishers for it. Neither applies if the request names a video track.
+//   - A composite is refused as unrecordable only if every participant publishes only encrypted or unsupported tracks.
+//   - One automatic recording follows a participant through a failover, a duplicate identity or an absence of up to 20
+//     s. The API refuses both forms of one automatic field. In a token or a preset, the newer form applies.
+//   - Chunks that a failed node had not passed on are added if it returns before the end. If its uploads were known to
+//     lag, it has until 10 minutes after egress_ended, and the file is then replaced unless it has been removed.
+//   - The file combines both sides of a partition, up to the stop request, for which a composite is encoded again. On
+//     disks, each side can also store its own file. The nodes' clocks need not agree.
+//   - The manifest lists a late file only if that file's node can read it, and omits the images of earlier nodes.
+//   - Muted tracks are not gaps, nor is the absence of a participant who left. That of one who lost the connection is.
 package egress

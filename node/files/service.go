@@ -19,6 +19,10 @@
 //   - A copy and an adoption are idempotent. Neither replaces content, or outranks the entry of a file's writer.
 //   - Removal is idempotent and reconciled: a tombstone hides whatever is stored later, and has it removed
 //     (tombstone.go).
+//
+// A plain name that a frozen node overwrites within a day is restored within 10 minutes. In an application's room, the
+// protected copy is removed after 7 days, or once the plain file has been deleted. Edits need no quorum. If one side of
+// a partition deletes a document, the other side's edits are deleted too.
 package files
 
 import (

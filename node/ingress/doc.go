@@ -14,9 +14,12 @@
 // or when a newer stream has started. The newest stream always wins, as in LiveKit, so an encoder whose node has failed
 // can reconnect elsewhere before that failure is detected. State needs no quorum, so neither do encoders.
 //
+// A drain disconnects encoders, which can reconnect elsewhere. A URL input cannot move, so it runs until its node stops.
+// The video.source of a WHIP ingress overrides the source in its URL.
+//
 // # After a takeover
 //
 // State and webhooks are reconciled. A node that sends ingress_ended notes that in the store. A running stream that
-// finds a new notice, or finds its ingress inactive, writes its state again and sends another ingress_started. Only a
-// newer active stream disconnects its encoder.
+// finds a new notice, or finds its ingress inactive, writes its state again and sends another ingress_started, with a
+// new started_at. Only a newer active stream disconnects its encoder.
 package ingress

@@ -7,6 +7,9 @@
 //     (votes.go) and stores the files. Other nodes see its progress (progress.go).
 //
 // Requests to a chat server change nothing there, and can be repeated. Files and webhooks are like a transcript's.
+//
+// Nodes with the model also write the minutes of nodes without it. A job fails, and can be retried, if no node has
+// written any minutes for 10 minutes.
 package minutes
 
 import (

@@ -33,4 +33,17 @@
 // and half of its audio's length. A slow server also gets fewer requests at a time, starting with the newest speech. A
 // speaker's waiting utterances are joined, and meetings take turns. The subtitle credits and loops that Whisper invents
 // are dropped, and its no_speech_prob is used.
+//
+// With transcribe.diarize, a server numbers up to 7 voices at a microphone. The node keeps a sample of each, and sends
+// the samples in a second request for each utterance, so voices get new numbers on another node. A microphone with one
+// voice has no numbers, and neither has a turn that matches no voice clearly.
+//
+// # Languages and neighbours
+//
+// A speaker's language is the first that is known of: their own choice, the meeting's, the one detected once a minute
+// in an utterance of 4 s or more, and their page's. Unless it was chosen, the engine detects it for each utterance, and
+// prefers the last two for short ones.
+//
+// A voice that two microphones pick up is attributed to the louder one, if they differ by 3 dB and are on the same
+// node. With a streaming server, the neighbour must not also speak in that utterance.
 package subtitles

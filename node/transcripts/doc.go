@@ -26,4 +26,12 @@
 //   - Removing segments is conditional: a completed revision, whose index entry is committed, must contain them.
 //   - A second transcript, for segments that cannot be added to the first (lost.go), is a job like any other.
 //   - Webhooks are idempotent: a node that repeats a revision repeats the event's ID.
+//
+// # Edge cases
+//
+//   - If a node fails before the engine's second pass, the transcript has the subtitles' text, without speaker numbers.
+//   - The voices of a late part get new numbers. A late part does not bring back a deleted document.
+//   - If every node with the files is down, a late part becomes the second transcript after 10 minutes. It is still
+//     added to the first if one of those nodes returns within 7 days.
+//   - A room name that is unsuitable as a directory is hashed.
 package transcripts

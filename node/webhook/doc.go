@@ -25,4 +25,12 @@
 // Delivery is idempotent for a backend that drops repeated IDs. A sender that was paused or cut off can post an event
 // that its successor has delivered, even after later events, but always with the same ID. What an event says is its
 // producer's concern: a node that was wrongly reported as failed corrects that with further events.
+//
+// # Rejections
+//
+//   - A status that is retried only briefly, such as 404, is no longer retried for an event type after five drops in a
+//     row, until the backend accepts one.
+//   - Where 401 and 403 are retried because the backend may expect another key, so is 400 if it rejects every event.
+//   - If the signing key is revoked and has no successor, events wait for retryWindow, and maille status says what to
+//     do.
 package webhook

@@ -15,4 +15,8 @@
 // The gossip key is rotated in three steps: every node learns the new key, every node starts encrypting with it, and
 // every node drops the old key. Each node takes each step on its own once gossip shows that all other nodes are ready
 // for it, so the command does not have to keep running until the rotation completes.
+//
+// A token without iat and nbf counts as earlier than a revocation only if it has been used to join before, or expires
+// no later than the token in use. Beyond the quotas, a revocation widens to the room and then to the scope, and affects
+// tokens that are older than 6 hours first.
 package keys

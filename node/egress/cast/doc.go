@@ -18,4 +18,14 @@
 //     reconciled, for storage without conditional writes (repair.go). Both need permission to read the storage.
 //   - Streams are reconciled. The successor reconnects whenever the previous node displaces it, and waits up to
 //     takeoverTimeout for a server that admits only one of them.
+//
+// The successor continues both playlists behind an EXT-X-DISCONTINUITY, and keeps a copy named *.takeover-N.m3u8, from
+// which it undoes a late write. If it cannot read the playlist, it starts a second one, such as demo-2.m3u8. The first
+// then gets no end tag, and the recording completes with an error that says so.
+//
+// # Outputs
+//
+// The RTMP key, after the path's last slash, is sent as written, including any %2F, ? or =. UpdateStream removes a
+// stream by its full URL, or by its redacted URL if no other stream shares that. If an image output sets only one side,
+// the other follows the aspect ratio.
 package cast

@@ -9,4 +9,10 @@
 //
 // A composite subscribes only to the cameras that it shows, at the lowest simulcast layer that fills each tile with at
 // most 10% upscaling.
+//
+// If not everyone fits, tiles go to the speaker, screen shares, the two previous speakers and cameras, in that order.
+// Video that ffmpeg cannot decode is replaced by the participant's name.
+//
+// ffmpeg runs at niceness 10, so that meetings have priority. Under CPU pressure, a live encoder lowers the quality
+// first, and then repeats every other frame.
 package compose

@@ -6,6 +6,12 @@
 // With record.s3.encryption, each write to the default bucket requests server-side encryption, and fails unless the
 // store confirms it (encryption.go). The ETag of such an object is not its MD5 hash, so ETags must stay opaque.
 //
+// A node first writes a small test object, and uploads nothing else if that is not confirmed. A 500, as from a store
+// without its key, counts as an outage: the recording starts, and its chunks wait on the disk. If a later write is not
+// confirmed, the node logs the object's name, because it may be unencrypted. The setting also covers a request that names
+// the default bucket and endpoint with its own credentials. It cannot cover other buckets, because LiveKit's S3Upload has
+// no field for it.
+//
 // # After a takeover
 //
 // A node that has lost a recording may not know it, or may resume an upload after a freeze.
@@ -25,6 +31,9 @@
 // The parts of a multipart upload stay in the bucket if its node crashes, and no listing of objects shows them. So each
 // such upload has a marker until it ends (uploads.go), and a deletion fails until it has aborted the marked uploads.
 // Credentials that cannot abort an upload therefore only cause an error if one was interrupted.
+//
+// A failed deletion does not fail the recording, and is retried for at least 7 days. If the credentials cannot read,
+// list and delete chunks, or Object Lock retains them, the chunks stay on the recording node's disk.
 package storage
 
 import (

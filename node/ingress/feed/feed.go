@@ -3,6 +3,10 @@
 //
 // A Source yields compressed frames. Run puts them on one timeline and admits them in real time. Audio and video then
 // each pass through unchanged or go through their own ffmpeg, and leave on a common playout clock.
+//
+// Some H.264 that could pass through is transcoded too, if an encoder is free and the node is not overloaded: video
+// that uses intra refresh or has no keyframe for maxKeyframeInterval, and MP4 video that is rotated or trimmed between
+// keyframes.
 package feed
 
 import (

@@ -4,6 +4,9 @@
 // Finding a decision and stating its outcome are separate steps. A result verb locates a decision (results.go), but its
 // outcome is only stated if the whole sentence is an announcement that nobody contradicts (moments.go). A decision
 // that nobody puts into words is not found.
+//
+// A sentence is no announcement if it has a negated subject, a question, a condition, a quotation, or another time or
+// place, or if its result follows a remark of the same speaker other than a step of a vote.
 package cues
 
 import (

@@ -4,12 +4,20 @@
 // if the wording and the model's answer to a closed question agree on it (confirm.go). It is then a label that this
 // package writes: whatever the model writes about an outcome is removed (neutral.go).
 //
+// The closed question does not reveal what the wording says, and a reversal needs both checks too. Each announced
+// decision thus takes two requests. Sentences of the summary and words of a subject are removed by their vocabulary,
+// which is known in French, English, German, Spanish, Italian and Dutch. In other languages, a sentence stays only if the
+// model answers that it states no result. Where package cues does not know the language, any model takes notes freely.
+//
 // The transcript is read in parts that fit the model's context. A large model also takes notes on each part, which
 // give the tasks and further, unconfirmed decisions. A small model would list whatever was said as decided, so it is
 // guided: package cues finds the tasks too. Either way, each item gets its passage, package grounding checks it, and
 // the parts' summaries are summarised until one remains.
 //
 // What participants say can mislead a model. The model therefore has no tools, and its output is only ever used as text.
+//
+// A request that fails, stalls or loops is attempted three times, or more often as Retry-After allows. One without a
+// first token after firstTokenTimeout is not repeated. Answers are streamed if the server can.
 package drafting
 
 import (

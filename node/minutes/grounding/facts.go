@@ -1,7 +1,8 @@
 // Package grounding checks a language model's text against the transcript that it was written from. It finds the
 // passage that a quotation comes from, and lists the names, figures and dates that nobody said.
 //
-// It compares words, not meaning: a text that passes can still be wrong.
+// It compares words, not meaning: a text that passes can still be wrong. Figures match their spelling in French and
+// English, as "quinze mille" matches 15 000.
 package grounding
 
 import (

@@ -2,6 +2,16 @@
 //
 // The server only runs while it has work (runtime.go). It gets only CPU time that nothing else wants, cannot open a
 // network connection, and dies with the node (process.go).
+//
+//   - CPU: it runs under SCHED_IDLE, and does not count towards the node's load. A container's CPU limit ignores
+//     priorities, so there it uses half of the limit, but at least one core, and counts as load.
+//   - Memory: about 1 GB counts towards the load. The rest are the mapped weights, which Linux can reclaim.
+//   - Isolation: it listens on a Unix socket in a private directory, and a seccomp filter denies it other connections.
+//     It gets none of the node's environment, and its output is discarded once it has started.
+//   - If it is killed, the node restarts it and repeats the current request, keeping the finished parts.
+//
+// The installation quantises https://huggingface.co/HuggingFaceTB/SmolLM3-3B to 8 bits, and ends with a test question.
+// The runtime has no AVX2 code of its own, so a server built with AVX2 can be faster.
 package localmodel
 
 import (

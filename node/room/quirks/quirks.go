@@ -1,4 +1,8 @@
 // Package quirks lists the client-specific workarounds that the node applies, and the reasons for them.
+//
+// SDKs react differently to a LeaveRequest with the action RESUME. livekit-client and the Swift SDK resume and ignore
+// the closing of the socket that follows, so the node sends the request and closes it. See IgnoresCloseFrame and
+// RejoinsOnLeave for the others.
 package quirks
 
 import (
@@ -76,16 +80,17 @@ const (
 	OmitsDataTrackChannel
 	// DropsUnlisted: when its resume ends, the Rust core (from livekit-ffi 0.12.73) reports as departed everyone who
 	// was in no update since the resume began, and aborts their streams and RPCs. Its first roster must therefore be
-	// complete, and include those who have yet to resume.
+	// complete, and include those who have yet to resume. A node that has just opened the room waits up to 1 s for the
+	// room's other nodes.
 	DropsUnlisted
 	// LosesDataRequests: the Rust core sends a request for a data track only once, however often the application asks,
 	// and also if it was lost with the socket. It repeats the request when the track's sid changes, which the
-	// application does not notice (from livekit-ffi 0.12.69; before, it sees a new track). After a resume, the node
-	// therefore renames the tracks that the client does not receive, and renames them back.
+	// application does not notice (from livekit-ffi 0.12.69; before, it sees a new track). Two seconds after a resume,
+	// the node therefore renames the tracks that the client does not receive, and renames them back.
 	LosesDataRequests
 	// LosesMutes: the Rust core does not repeat a mute request that was lost with its socket, nor does it correct the
 	// mute state in its own participant updates, as the other SDKs do. After a resume, the node therefore takes audio
-	// on a microphone that the client had muted for a request to unmute it.
+	// on a microphone that the client had muted for a request to unmute it, unless a host has muted it.
 	LosesMutes
 	// SyncAfterConnect: the Swift SDK sends its sync_state only while its subscriber transport is connected. After a node
 	// failure it may therefore need an offer first, so its token describes the m-lines that this offer must contain.

@@ -3,6 +3,16 @@
 //
 // An installation is a directory that works with any later release. Its only outside dependency is the machine's
 // Python.
+//
+// The models are:
+//
+//   - NVIDIA's Canary (https://huggingface.co/nvidia/canary-1b-v2) for the text.
+//   - NVIDIA's Parakeet (https://huggingface.co/nvidia/parakeet-tdt-0.6b-v3) for words that Canary omits, and word
+//     times.
+//   - pyannote's segmentation (https://huggingface.co/onnx-community/pyannote-segmentation-3.0), which tells speech
+//     from noise and finds changes of speaker.
+//   - Resemblyzer (https://github.com/resemble-ai/Resemblyzer) and JaNet (https://pypi.org/project/jadia/) for voice
+//     prints.
 package engine
 
 import (

@@ -1,5 +1,8 @@
 // Package transcript arranges utterances into a document, encodes it as JSON and WebVTT, and lays it out. It does no
 // I/O.
+//
+// A WebVTT cue has at most two lines of 42 characters, and lasts at most 7 s. Splitting a passage divides its time in
+// proportion to the text.
 package transcript
 
 import (

@@ -1,5 +1,5 @@
-// Package diskcrypt finds out whether Linux encrypts a directory, with fscrypt or with dm-crypt below its file system.
-// It cannot see encryption by a hypervisor, a disk, a file server or ZFS.
+// Package diskcrypt finds out whether Linux encrypts a directory, with fscrypt or with dm-crypt below its file system,
+// also below LVM or RAID. It cannot see encryption by a hypervisor, a disk, a file server or ZFS.
 package diskcrypt
 
 import (
