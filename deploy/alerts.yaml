@@ -1,4 +1,5 @@
 # Prometheus alerting rules. Each description says what still works and what to check first.
+# docs/alerts.md has a runbook entry for each alert.
 groups:
   - name: maille
     rules:

@@ -36,7 +36,7 @@ func find(pattern, text string) (out []string) {
 // Every alert has a runbook entry, and every runbook entry has an alert.
 func TestRunbook(t *testing.T) {
 	alerts := find(`(?m)^ *- alert: (\w+)$`, read(t, "alerts.yaml"))
-	entries := find(`(?m)^### (\w+)$`, read(t, "../docs/operate.md"))
+	entries := find(`(?m)^### (\w+)$`, read(t, "../docs/alerts.md"))
 	if len(alerts) == 0 || !slices.Equal(alerts, entries) {
 		t.Errorf("alerts:  %s\nentries: %s", alerts, entries)
 	}
@@ -94,7 +94,10 @@ func TestSettings(t *testing.T) {
 	for _, f := range config.Fields() {
 		keys[f.Key] = true
 	}
-	page := read(t, "../docs/mesh.md") + read(t, "../docs/operate.md")
+	var page string
+	for _, name := range []string{"mesh", "operate", "alerts", "regions"} {
+		page += read(t, "../docs/"+name+".md")
+	}
 	for _, name := range find("`([a-z_]+\\.[a-z_]+|[a-z]+_[a-z_]+)(?:: [^`]+)?`", page) {
 		if _, err := os.Stat(name); err != nil && !keys[name] && !slices.Contains(notSettings, name) &&
 			!strings.HasPrefix(name, "config.") && !strings.HasPrefix(name, "maille_") && name != "sysctl.conf" {

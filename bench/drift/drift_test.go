@@ -61,7 +61,7 @@ func TestLiveKit(t *testing.T) {
 		{"entry", `File string ´yaml:"novel_file"´`, "LiveKit's server has the unknown key rtc.turn_servers[].novel_file"},
 		{"shared", "Novel map[string]struct{ On bool }", "LiveKit's server has the unknown key rtc.novel.*.on"},
 		{"sip", "Insecure bool", "LiveKit's sip has the unknown key insecure"}, // only egress has it
-		{"event", `EventNovel = "novel"`, "LiveKit has the webhook event novel; send it, or name it under Differences in docs/migrate.md"},
+		{"event", `EventNovel = "novel"`, "LiveKit has the webhook event novel; send it, or name it in docs/differences.md"},
 		{"flag", `{Name:  "novel"}`, "LiveKit's server has the unknown flag --novel"},
 	} {
 		problems, err := checkLiveKit(checkouts(c.marker, c.text), manual)

@@ -30,7 +30,7 @@ var programs = []program{
 	{"ingress", organisation + "ingress", "Config", "rtmp_port"},
 }
 
-// checkLiveKit returns what a node does not know of LiveKit's configuration. manual is the text of docs/migrate.md. An
+// checkLiveKit returns what a node does not know of LiveKit's configuration. manual is the text of docs/differences.md. An
 // error means that the checkouts could not be read.
 func checkLiveKit(modules map[string]fs.FS, manual string) (problems []string, err error) {
 	source := newGoSource(modules)
@@ -56,7 +56,7 @@ func checkLiveKit(modules map[string]fs.FS, manual string) (problems []string, e
 	}
 	for _, name := range events {
 		if !slices.Contains(config.WebhookEvents, name) && !strings.Contains(manual, "`"+name+"`") {
-			problems = append(problems, "LiveKit has the webhook event "+name+"; send it, or name it under Differences in docs/migrate.md")
+			problems = append(problems, "LiveKit has the webhook event "+name+"; send it, or name it in docs/differences.md")
 		}
 	}
 	flags, err := extract(server, "cmd/server/main.go", `(?s)var baseFlags = .*?\n}`, `Name: +"([^"]+)"`)
@@ -71,7 +71,7 @@ func checkLiveKit(modules map[string]fs.FS, manual string) (problems []string, e
 		return nil, err
 	}
 	if !strings.Contains(manual, "LiveKit's server "+version[0]+",") {
-		problems = append(problems, "docs/migrate.md does not describe LiveKit's server "+version[0]+"; read the changes and security fixes in its log first")
+		problems = append(problems, "docs/differences.md does not describe LiveKit's server "+version[0]+"; read the changes and security fixes in its log first")
 	}
 	sample, err := fs.ReadFile(server, "config-sample.yaml")
 	return append(problems, example{path: "config-sample.yaml", text: string(sample)}.problems(false)...), err

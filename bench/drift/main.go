@@ -28,7 +28,7 @@ func run(dirs []string) error {
 	if len(dirs) < 2 {
 		return errors.New("usage: drift MEET LIVEKIT...; see \"Make a release\" in CONTRIBUTING.md")
 	}
-	manual, err := os.ReadFile("docs/migrate.md")
+	manual, err := os.ReadFile("docs/differences.md")
 	if err != nil {
 		return err
 	}

@@ -39,7 +39,7 @@ const referencePage = `# Unsupported API methods and fields
 
 This page lists the parts of LiveKit's server API that maille does not implement. Fields are written as ´Message.field´, and apply
 wherever a request or a token's ´roomConfig´ contains that message. ´maille_api_unimplemented_total´ counts the requests with such a field.
-[Migrate from LiveKit](migrate.md#differences) lists the differences in behaviour.
+[Differences from LiveKit](differences.md) lists the differences in behaviour.
 
 ## Refused methods
 

@@ -22,7 +22,7 @@ const problems = [
     exceptions: exceptionFiles.map(read).join("\n"),
     implemented: implementedFields(root),
     unimplemented: read("node/api/unimplemented.go"),
-    differencesPage: read("docs/migrate.md"),
+    differencesPage: read("docs/differences.md"),
   }),
 ];
 if (problems.length > 0) {

@@ -45,7 +45,7 @@ function omissionRules({ ours, theirs, implemented, unimplemented, differencesPa
     if (entry.text === "service" && !unimplemented.includes(`"${shortName(name)}":`)) return "implement it, or add it to refusedServices in node/api/unimplemented.go";
     if (!isMember(entry)) return undefined;
     if (inRequests.has(owner) || isServed(owner)) return "a request would lose it; declare it, and implement it or add it to gaps in node/api/unimplemented.go";
-    if (fromClients.has(owner) && !new RegExp(`[\`.]${shortName(name)}\``).test(differencesPage)) return "a client may send it; implement it, or name it under Differences in docs/migrate.md";
+    if (fromClients.has(owner) && !new RegExp(`[\`.]${shortName(name)}\``).test(differencesPage)) return "a client may send it; implement it, or name it in docs/differences.md";
     return undefined;
   };
 }
@@ -63,7 +63,7 @@ function parseExceptions(text) {
  * @param {string} input.exceptions the text of exceptions.txt and absent.txt
  * @param {Set<string>} input.implemented the result of implementedFields
  * @param {string} input.unimplemented the text of node/api/unimplemented.go
- * @param {string} input.differencesPage the text of docs/migrate.md
+ * @param {string} input.differencesPage the text of docs/differences.md
  */
 export function compare(input) {
   const { ours, theirs } = input;
