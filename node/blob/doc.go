@@ -27,4 +27,17 @@
 //
 // There are too many finished files to compare directories, so package files lists their copies in the store. It uses
 // the same recipients and pace, and adds to the same Backlog, on which drains and `maille status` depend.
+//
+// # Timing and bandwidth
+//
+// A running recording or transcript, and the chat with its files, have their copy within a few seconds, and a new one
+// immediately if a node fails. A finished file has its copy once it is written; until then, the partner keeps what it
+// needs to write the file again. A lost copy of it is replaced after 5 minutes, or immediately if the file is newer.
+//
+// A node sends each peer up to 200 Mbit/s within its region and 20 Mbit/s beyond, and at most a fifth of
+// bandwidth_mbit. On a congested link, copies get half of what the media leaves, and at least 300 kbit/s, so those of a
+// running recording can fall behind.
+//
+// `maille status` does not call a restart safe while copies are being made, unless a node has more than 1.5 GB of
+// finished files left to copy, which it lists as a problem instead.
 package blob

@@ -9,6 +9,9 @@
 // A storage error never terminates the process. Instead the node abandons Raft and keeps serving media, and State
 // returns the last known state.
 //
+// The log is compacted with the library's defaults: every 8,192 commands, at most every 2 to 4 minutes, keeping the last
+// 10,240.
+//
 // Raft identifies and addresses servers as name@incarnation, where the incarnation identifies the store. Config.Dial
 // resolves the name, so nodes may change their IP address.
 package consensus

@@ -6,7 +6,19 @@
 // Syslog has no acknowledgements, but TCP has. A batch counts as delivered once the collector's machine has acknowledged
 // it and the connection is still open shortly afterwards, and is otherwise sent again. So a collector can receive a line
 // twice. A sender cannot know of lines that a collector loses after receiving them, or of lost datagrams. The hash chain
-// reveals all of these.
+// reveals all of these. In detail:
+//
+//   - A line for a local socket counts as delivered once the socket has accepted it.
+//   - Only verification reveals lines that a collector, or a proxy in front of it, loses to a crash or to journald's
+//     RateLimitBurst. The same applies to the last two seconds before a node crashes.
+//   - A gap line also counts the lines that were in transit at a shutdown.
+//   - A hung collector is reported once its socket buffers are full.
+//   - Over UDP, a node only notices a closed port, and not a lost datagram or a machine that is off, so it warns when it
+//     starts. A node on Windows cannot see TCP's acknowledgements.
+//   - With audit.dir, a line is forwarded after it is written, so that both copies have the same hashes. A full disk
+//     therefore delays both. Without it, each start begins a new hash chain.
+//   - Anyone who can edit the collector's copy can insert a gap or a restart, so the last hash proves only the lines
+//     after the last of these.
 package forward
 
 import (

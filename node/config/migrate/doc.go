@@ -3,7 +3,7 @@
 //
 // Every key belongs to one rule in a table (server.go, services.go, storage.go, limits.go). A rule says whether the key is
 // translated, unnecessary or unsupported. Every key that the operator set appears in the report, and a key that restricts access and
-// cannot be translated is an error. The tables also generate the tables in docs/migrate.md.
+// cannot be translated is an error. The tables also generate the tables in docs/differences.md.
 //
 // A file is read as LiveKit's if it has a key that only LiveKit knows, and none that only maille knows. If it is valid
 // in both formats, it is read as LiveKit's when its name contains "livekit" or when LiveKit's flags or variables are

@@ -4,6 +4,9 @@
 //  2. move.go: Service.relieve offers meetings to another node, which reserves its capacity for them.
 //  3. move.go: Service.move assigns the rooms to that node, so that placement prefers it, and asks the clients to
 //     migrate as a drain does.
+//
+// A move takes about a third of the node's load. The other node must be in a region that the room allows, and in the
+// same region or within 50 ms RTT. It does not move the meeting again for 5 minutes. Nothing moves without a quorum.
 package rebalance
 
 import (
