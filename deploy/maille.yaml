@@ -687,6 +687,9 @@ cutover:
   # Address of a LiveKit deployment that has the same API keys. The node passes all rooms to
   # it, except those that `maille cutover set` selects. It must not lead back to the nodes.
   # url: http://livekit.internal:7880
+  # Host and port of that deployment's SIP service. The node forwards the callers who enter
+  # the PIN of one of LiveKit's rooms to it. Without it, such a PIN is unknown.
+  # sip: livekit-sip.internal:5060
 
 # Minimum log level: debug, info, warn or error.
 log_level: info

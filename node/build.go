@@ -111,6 +111,9 @@ func (b *builder) build() (*Node, error) {
 	})
 	b.keep(b.meetings)
 	phone.UseMeetings(b.meetings.Phones())
+	if b.deps.Config.Cutover.SIP != "" {
+		phone.UseUpstream(b.cutover)
+	}
 	b.rooms.KeepsOpen = b.meetings.AwaitsGroups
 	b.usage.ChangesRoom = b.meetings.BelongsElsewhere
 	if b.opts.SkipComposition {

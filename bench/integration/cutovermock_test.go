@@ -17,6 +17,7 @@ import (
 	"maille/bench/sim"
 	"maille/node"
 	"maille/node/auth"
+	"maille/node/config"
 	cutoverpb "maille/proto/cutover"
 	"maille/proto/livekit"
 )
@@ -48,6 +49,14 @@ type mockRoom struct {
 
 // startCutover starts nodes in front of a mock. The node named except lacks cutover.url.
 func startCutover(t *testing.T, seed uint64, except string, names ...string) (*Cluster, *mockLiveKit) {
+	return startCutoverWith(t, seed, func(cfg *config.Config) {
+		if cfg.Name == except {
+			cfg.Cutover.URL = ""
+		}
+	}, names...)
+}
+
+func startCutoverWith(t *testing.T, seed uint64, configure func(*config.Config), names ...string) (*Cluster, *mockLiveKit) {
 	network := sim.New(seed)
 	ln, err := network.Host("livekit", "elsewhere", "10.9.0.1").Listen("tcp", ":7880")
 	check(t, err)
@@ -56,9 +65,8 @@ func startCutover(t *testing.T, seed uint64, except string, names ...string) (*C
 	go func() { _ = server.Serve(ln) }()
 	t.Cleanup(func() { _ = server.Close() })
 	m.c = StartOn(t, network, 10*time.Millisecond, func(o *node.Options) {
-		if o.Config.Name != except {
-			o.Config.Cutover.URL = mockLiveKitURL
-		}
+		o.Config.Cutover.URL = mockLiveKitURL
+		configure(&o.Config)
 	}, names...)
 	return m.c, m
 }

@@ -29,6 +29,7 @@ type carrier struct {
 	*telephone
 	address  string
 	silent   bool                        // accept several calls and send no audio
+	open     atomic.Bool                 // ask for no password
 	invite   atomic.Pointer[sip.Request] // last authenticated INVITE
 	refused  atomic.Int64                // number of INVITEs with a wrong password
 	canceled atomic.Bool
@@ -92,7 +93,7 @@ func (p *carrier) answer(ua *sipgo.DialogUA, req *sip.Request, tx sip.ServerTran
 			h = nil
 		}
 	}
-	if h == nil {
+	if h == nil && !p.open.Load() {
 		res := sip.NewResponseFromRequest(req, sip.StatusUnauthorized, "Unauthorized", nil)
 		res.AppendHeader(sip.NewHeader("WWW-Authenticate", chal.String()))
 		_ = tx.Respond(res)

@@ -9,6 +9,7 @@ import (
 // Cutover configures the gradual switch from a LiveKit deployment.
 type Cutover struct {
 	URL string `yaml:"url"`
+	SIP string `yaml:"sip"`
 }
 
 var cutoverFields = []Field{
@@ -16,6 +17,11 @@ var cutoverFields = []Field{
 		Key: "cutover.url", Example: "http://livekit.internal:7880", ptr: func(c *Config) any { return &c.Cutover.URL },
 		Doc: "Address of a LiveKit deployment that has the same API keys. The node passes all rooms to\n" +
 			"it, except those that `maille cutover set` selects. It must not lead back to the nodes.",
+	},
+	{
+		Key: "cutover.sip", Example: "livekit-sip.internal:5060", ptr: func(c *Config) any { return &c.Cutover.SIP },
+		Doc: "Host and port of that deployment's SIP service. The node forwards the callers who enter\n" +
+			"the PIN of one of LiveKit's rooms to it. Without it, such a PIN is unknown.",
 	},
 }
 
@@ -37,5 +43,12 @@ func Matches(pattern, name string) bool { return matches(pattern, name) }
 func (v *validation) cutover() {
 	if _, err := v.c.Cutover.Target(); err != nil && v.c.Cutover.URL != "" {
 		v.invalid("cutover.url", "%v", err) // not quoted, because it may contain a password
+	}
+	switch sip := v.c.Cutover.SIP; {
+	case sip == "":
+	case v.c.Cutover.URL == "":
+		v.invalid("cutover.sip", "needs cutover.url; set both or neither")
+	case !isSIPHostPort(sip):
+		v.invalid("cutover.sip", "must be a host or host:port, without the sip: scheme")
 	}
 }

@@ -2,7 +2,7 @@
 // builds it only if cutover.url is set.
 //
 //   - signalling.go passes joins through a reverse proxy, and api.go and lists.go route the server API.
-//   - workers.go registers each agent worker with LiveKit too.
+//   - workers.go registers each agent worker with LiveKit too, and phones.go tells package sip which PINs are LiveKit's.
 //   - assign.go finds the side of a room, and sweep.go releases the names of rooms that have ended. Their decisions are
 //     pure, in decide.go and plan.go.
 //

@@ -46,6 +46,8 @@ type Service struct {
 	metrics     *Metrics
 	proxied     chan struct{} // holds a value for each request in the reverse proxy
 	inventories inventoryCache
+	pins        atomic.Pointer[rulesByPIN] // never nil
+	pinsWanted  chan struct{}              // capacity 1
 
 	confirmed              atomic.Pointer[confirmation] // never nil
 	workers, sharedWorkers atomic.Int32
@@ -71,11 +73,13 @@ func New(d feature.Deps, r *rooms.Service, agents *agent.Service, catchUp func(c
 		jobs:        store.NewTable[*emptypb.Empty](d.Store, jobKind, nil),
 		proxied:     make(chan struct{}, machinesize.Scale(signal.DefaultMaxSessions)),
 		inventories: inventoryCache{lock: make(chan struct{}, 1)},
+		pinsWanted:  make(chan struct{}, 1),
 	}
 	s.assignments = store.NewRoomTable(d.Store, assignmentKind, store.RoomQuota{Limit: assignmentQuota, Reserve: assignmentQuota},
 		&s.deps.Config, func(room string, _ *cutoverpb.Assignment) string { return room })
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.confirmed.Store(new(confirmation))
+	s.pins.Store(new(rulesByPIN))
 	r.Claim, agents.Share = s.claim, s.shareWorker
 	reportMethod.Serve(d.Cluster, s.report)
 	d.Metrics(s.metrics)
@@ -91,6 +95,7 @@ func (s *Service) Start() {
 		}
 	})
 	s.deps.Faults.Loop(s.ctx, &s.wg, "cutover sweep", s.sweepLoop)
+	s.deps.Faults.Loop(s.ctx, &s.wg, "cutover PINs", s.refreshPINs)
 }
 
 // Close drops the proxied connections, whose clients then resume through another node.

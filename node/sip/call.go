@@ -70,6 +70,7 @@ type call struct {
 	answers           chan prompts.Name // of askMeeting; capacity 1
 	dtmf              dtmfSender
 	out               *outgoing // nil for inbound calls
+	bridge            *bridge   // nil unless the call is forwarded
 	transfers         transfers
 	muted             atomic.Bool // persists when the caller changes rooms
 	held              atomic.Bool // a host has sent the caller to the waiting room
@@ -110,7 +111,7 @@ func (s *Service) newCall(who caller, t *trunk, ua *endpoint, d *dialog) (*call,
 // newMenu returns the PIN prompt for a caller.
 func (s *Service) newMenu(who caller, t *trunk, log *slog.Logger) menu {
 	forbidden := func(r *livekit.SIPDispatchRuleInfo) bool { return !s.registry.Permits(r, t.SipTrunkId, t.Name) }
-	return s.withMeetings(who, menu{
+	return s.withUpstream(who, t, s.withMeetings(who, menu{
 		wait: time.Duration(s.cfg.WaitS) * time.Second,
 		find: func(pin string) *livekit.SIPDispatchRuleInfo {
 			return who.choose(slices.DeleteFunc(s.registry.RulesWithPIN(pin), forbidden))
@@ -135,7 +136,7 @@ func (s *Service) newMenu(who caller, t *trunk, log *slog.Logger) menu {
 			log.Info("unknown PIN: the meeting does not exist or has not started")
 		},
 		forgive: func(now time.Time) { s.pinLimiter.forgive(who, now) },
-	})
+	}))
 }
 
 // run answers the call and returns when it has ended.
@@ -163,7 +164,7 @@ func (c *call) answer(tx sip.ServerTransaction) {
 		c.perform(c.menu.start(time.Now()))
 	}
 	c.serve()
-	if c.membership == nil {
+	if c.membership == nil && (c.bridge == nil || c.bridge.other(c) == nil) {
 		c.service.counts.add(left)
 	}
 }
@@ -233,13 +234,14 @@ const maxBehind = 5 * dsp.FrameTime
 // processFrame receives and sends the 20 ms of audio that are now due.
 func (c *call) processFrame(now int64, frames int) {
 	var in, out dsp.Frame
-	heard := c.media.play(now, &in)
-	if v := c.membership; v != nil {
+	if c.bridge != nil {
+		c.renderBridged(now, &out)
+	} else if heard, v := c.media.play(now, &in), c.membership; v != nil {
 		heard = c.voting.delay(&in, heard, c.media.pressed.Swap(false), time.Now())
 		v.speak(&in, heard, time.Now(), now)
 		v.mix.render(now, &out)
 	}
-	c.prompter.onHold = (c.membership == nil && !c.menu.waitingSince.IsZero() || c.held.Load()) && !c.hangUpAfterPrompt
+	c.prompter.onHold = c.onHold() && !c.hangUpAfterPrompt
 	if c.prompter.mix(&out) && c.hangUpAfterPrompt {
 		c.cancel(errOver)
 	}
@@ -271,9 +273,21 @@ func (c *call) processFrame(now int64, frames int) {
 	}
 }
 
+// onHold reports whether the phone hears music between the prompts.
+func (c *call) onHold() bool {
+	if b := c.bridge; b != nil {
+		return c == b.caller && b.other(c) == nil
+	}
+	return c.membership == nil && !c.menu.waitingSince.IsZero() || c.held.Load()
+}
+
 func (c *call) handleDigit(k byte) {
 	switch {
 	case c.hangUpAfterPrompt, c.held.Load():
+	case c.bridge != nil:
+		if other := c.bridge.other(c); other != nil {
+			other.dtmf.add(string(k))
+		}
 	case c.membership != nil:
 		c.membership.handleDigit(k)
 	default:
@@ -289,6 +303,8 @@ func (c *call) housekeep(now int64) {
 	c.checkLiveness(now)
 	switch {
 	case c.hangUpAfterPrompt:
+	case c.bridge != nil:
+		c.tendBridge()
 	case c.membership != nil:
 		c.handleRoomEvents()
 	case wall.Sub(c.startedAt) > c.menu.wait+menuTimeout:

@@ -65,14 +65,14 @@ type route struct {
 }
 
 // route resolves the address of an outbound trunk. It returns gRPC status errors.
-func (s *Service) route(ctx context.Context, t *livekit.SIPOutboundTrunkInfo) (route, error) {
+func (s *Service) route(ctx context.Context, t *livekit.SIPOutboundTrunkInfo, check func(netip.Addr) error) (route, error) {
 	transport := strings.TrimPrefix(t.Transport.String(), "SIP_TRANSPORT_")
 	if t.Transport == livekit.SIPTransport_SIP_TRANSPORT_AUTO {
 		if transport = "UDP"; s.cfg.Port == 0 {
 			transport = "TLS"
 		}
 	}
-	return s.routeTo(ctx, t.Address, transport, s.deps.Destinations.Check)
+	return s.routeTo(ctx, t.Address, transport, check)
 }
 
 // routeTo resolves a host with an optional port to the addresses that pass check.

@@ -32,7 +32,7 @@ func TestResolvedAddressesAreChecked(t *testing.T) {
 		Addresses:    []netip.Addr{netip.MustParseAddr("10.0.0.1")},
 		Destinations: destination.Policy{Deny: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}},
 	}}
-	r, err := s.route(t.Context(), &livekit.SIPOutboundTrunkInfo{Address: trunkName})
+	r, err := s.route(t.Context(), &livekit.SIPOutboundTrunkInfo{Address: trunkName}, s.deps.Destinations.Check)
 	if err != nil || len(r.hops) != 2 || r.hops[0].addr.String() != phoneIP+":5061" {
 		t.Errorf("chose %v: %v", r.hops, err)
 	}

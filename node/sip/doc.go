@@ -18,6 +18,8 @@
 //     client. microphone.go publishes the caller's audio as an Opus microphone track, and mix.go mixes the room's
 //     loudest speakers for the caller.
 //
+// forward.go passes a caller whose PIN belongs to an Upstream to that server, and pinsend.go enters the PIN there.
+//
 // # Outbound calls
 //
 //  1. api.go: Service.forwardCall passes the request to a node that has SIP ports, preferably one that serves the room.

@@ -39,6 +39,12 @@ func (s *dtmfSender) add(more string) {
 	}
 }
 
+func (s *dtmfSender) idle() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.queue == ""
+}
+
 // next advances by one frame. It returns the current digit and the frame's index within it. ok is false if no digit is
 // playing.
 func (s *dtmfSender) next() (digit byte, frame int, ok bool) {

@@ -58,6 +58,10 @@ func (v *server) invite(req *sip.Request, tx sip.ServerTransaction) {
 	if refuseExtensions(req, tx) {
 		return
 	}
+	if req.GetHeader(forwardedHeader) != nil {
+		respond(req, tx, sip.StatusLoopDetected, "Loop Detected")
+		return
+	}
 	a := arrival{caller: who, transferred: s.hasTicket(who)}
 	encrypted, policy := needsSRTP(t), mediaPolicy{codecs: registry.ListedCodecs(t.Media)}
 	if !a.transferred {

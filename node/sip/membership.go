@@ -81,6 +81,10 @@ func (c *call) enter(rule *livekit.SIPDispatchRuleInfo) {
 		c.perform(action{say: prompts.Bye, end: true})
 		return
 	}
+	if isUpstreamRule(rule) {
+		c.forward(rule)
+		return
+	}
 	c.enterRoom(&membership{rule: rule, room: c.caller.room(rule, sid.New(""))})
 }
 

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	mathrand "math/rand/v2"
+	"net/netip"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -93,7 +94,7 @@ func (s *Service) placeCall(ctx context.Context, _ cluster.Scope, q *livekit.Cre
 		return nil, err
 	}
 	defer s.holdPorts()()
-	c, err := s.newOutgoing(ctx, q, t)
+	c, err := s.newOutgoing(ctx, q, t, s.deps.Destinations.Check)
 	if err != nil {
 		return nil, err
 	}
@@ -166,14 +167,17 @@ func refusedError(err error) error {
 	return status.Error(codes.Unavailable, status.Convert(err).Message())
 }
 
-func (s *Service) newOutgoing(ctx context.Context, q *livekit.CreateSIPParticipantRequest, t *livekit.SIPOutboundTrunkInfo) (*call, error) {
+// newOutgoing prepares a call. check approves the trunk's SIP and audio addresses.
+func (s *Service) newOutgoing(
+	ctx context.Context, q *livekit.CreateSIPParticipantRequest, t *livekit.SIPOutboundTrunkInfo, check func(netip.Addr) error,
+) (*call, error) {
 	if err := registry.CheckDialing(t); err != nil {
 		return nil, status.Errorf(codes.FailedPrecondition, "update the trunk: %s", status.Convert(err).Message())
 	}
 	if err := s.reload(); err != nil { // the listeners may not be open yet if the trunk is new
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
-	to, err := s.route(ctx, t)
+	to, err := s.route(ctx, t, check)
 	if err != nil {
 		s.failures.add(trunkFailed)
 		return nil, err
@@ -202,7 +206,7 @@ func (s *Service) newOutgoing(ctx context.Context, q *livekit.CreateSIPParticipa
 		s.failures.add(noCapacity)
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
-	c.out, c.media.check = o, s.deps.Destinations.Check
+	c.out, c.media.check = o, check
 	encryption := max(q.Media.GetEncryption(), t.Media.GetEncryption(), q.MediaEncryption, t.MediaEncryption) //nolint:staticcheck // deprecated, but backends still send them
 	c.media.policy = mediaPolicy{codecs: registry.ListedCodecs(q.Media, t.Media), offerSRTP: encryption == livekit.SIPMediaEncryption_SIP_MEDIA_ENCRYPT_ALLOW}
 	if encryption == livekit.SIPMediaEncryption_SIP_MEDIA_ENCRYPT_REQUIRE {
@@ -239,11 +243,7 @@ func (c *call) dial(answered chan<- error) {
 		c.membership.setStatus("hangup")
 		c.membership.leaveReason = unansweredReason(err)
 		c.membership.leave()
-		select {
-		case <-c.out.inviteDone:
-			c.hangUp() // the phone may have answered at the last moment
-		case <-time.After(requestTimeout): // the trunk is not responding
-		}
+		c.awaitWithdrawal()
 		return
 	}
 	s.counts.add(outboundAnswered)
@@ -252,6 +252,15 @@ func (c *call) dial(answered chan<- error) {
 	c.active.Store(c.membership)
 	c.dtmf.add(c.out.request.Dtmf)
 	c.serve()
+}
+
+// awaitWithdrawal waits until a failed INVITE is complete.
+func (c *call) awaitWithdrawal() {
+	select {
+	case <-c.out.inviteDone:
+		c.hangUp() // the phone may have answered at the last moment
+	case <-time.After(requestTimeout): // the trunk is not responding
+	}
 }
 
 // ring dials the phone and returns once the call has been answered or has failed.

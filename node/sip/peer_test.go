@@ -122,7 +122,7 @@ func (s *stage) dialOut(address, transport string, changes ...func(*livekit.Crea
 	c, err := s.node.newOutgoing(s.t.Context(), q, &livekit.SIPOutboundTrunkInfo{
 		Address: address, Numbers: []string{"+33100"}, AuthUsername: "maille", AuthPassword: "secret",
 		Transport: livekit.SIPTransport(livekit.SIPTransport_value["SIP_TRANSPORT_"+transport]),
-	})
+	}, s.node.deps.Destinations.Check)
 	check(s.t, err)
 	check(s.t, s.node.add(c, arrival{}))
 	result := make(chan error, 1)

@@ -14,7 +14,11 @@ import (
 
 // matches reports whether a rule applies to this call, ignoring its PIN.
 func (c caller) matches(r *livekit.SIPDispatchRuleInfo) bool {
-	return registry.MatchesTrunkID(r, c.trunk) && c.callingFit(r.InboundNumbers) != excluded && c.calledFit(r.Numbers) != excluded
+	return registry.MatchesTrunkID(r, c.trunk) && c.matchesNumbers(r)
+}
+
+func (c caller) matchesNumbers(r *livekit.SIPDispatchRuleInfo) bool {
+	return c.callingFit(r.InboundNumbers) != excluded && c.calledFit(r.Numbers) != excluded
 }
 
 // choose returns the best of the rules that have the caller's PIN, or nil.

@@ -49,6 +49,7 @@ type Service struct {
 	lines         []*registeredLine
 
 	meetings atomic.Pointer[Meetings] // nil until UseMeetings
+	upstream atomic.Pointer[Upstream] // nil until UseUpstream
 	trunks   atomic.Pointer[[]*trunk]
 	wake     chan struct{} // capacity 1
 

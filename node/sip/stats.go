@@ -25,13 +25,14 @@ const (
 	hookRejected                    // the PIN hook has no meeting for the PIN
 	hookFailed                      // a request to the PIN hook got no response, or an unexpected one
 	hookDelayed                     // a request to the PIN hook had to wait for the rate limit
+	forwarded                       // the caller was connected to the upstream
 	numOutcomes
 )
 
 // outcomeLabels are metric label values and must not change.
 var outcomeLabels = [numOutcomes]string{
 	"joined", "left", "unacknowledged", "malformed", "unknown_trunk", "wrong_password", "busy", "unknown_code", "blocked_code",
-	"answered", "unanswered", "hook_accepted", "hook_rejected", "hook_failed", "hook_delayed",
+	"answered", "unanswered", "hook_accepted", "hook_rejected", "hook_failed", "hook_delayed", "forwarded",
 }
 
 type counts [numOutcomes]atomic.Uint64

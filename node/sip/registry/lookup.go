@@ -27,7 +27,8 @@ func (r *Registry) LongestPIN(applies func(*livekit.SIPDispatchRuleInfo) bool) (
 	return n
 }
 
-func pinOf(r *livekit.SIPDispatchRuleInfo) string {
+// PINOf returns the PIN of a rule, or "".
+func PINOf(r *livekit.SIPDispatchRuleInfo) string {
 	return r.Rule.GetDispatchRuleDirect().GetPin() + r.Rule.GetDispatchRuleIndividual().GetPin() + r.Rule.GetDispatchRuleCallee().GetPin()
 }
 
@@ -41,7 +42,7 @@ func pinLabel(pin string) string   { return "pin:" + pin }
 func roomLabel(room string) string { return "room:" + room }
 
 func ruleLabels(r *livekit.SIPDispatchRuleInfo) []string {
-	return []string{pinLabel(pinOf(r)), roomLabel(RoomOf(r))}
+	return []string{pinLabel(PINOf(r)), roomLabel(RoomOf(r))}
 }
 
 // ruleIDs returns the sorted IDs of all rules, without decoding the rules.
@@ -96,7 +97,7 @@ func (p *pinLengths) refresh(id string) {
 
 // add must be called with mu held.
 func (p *pinLengths) add(id string, rule *livekit.SIPDispatchRuleInfo) {
-	length := len(pinOf(rule))
+	length := len(PINOf(rule))
 	if length == 0 {
 		return
 	}

@@ -292,7 +292,7 @@ func TestListRules(t *testing.T) {
 		} {
 			got := ""
 			for _, rule := range must(n.listRules(t.Context(), q)).Items {
-				got += pinOf(rule)[9:]
+				got += PINOf(rule)[9:]
 			}
 			if got != want {
 				t.Errorf("%v lists the rules %s, want %s", q, got, want)

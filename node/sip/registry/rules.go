@@ -69,10 +69,10 @@ func (r *Registry) putRule(ctx context.Context, tx *store.Tx, old, rule *livekit
 	if err := cmp.Or(r.checkRule(rule), checkUsableRule(old, rule), r.checkScope(scope, rule), r.checkQuota(old, rule)); err != nil {
 		return nil, err
 	}
-	if err := tx.Lock(ctx, pinLocks, pinOf(rule)); err != nil {
+	if err := tx.Lock(ctx, pinLocks, PINOf(rule)); err != nil {
 		return nil, err
 	}
-	for _, other := range r.RulesWithPIN(pinOf(rule)) {
+	for _, other := range r.RulesWithPIN(PINOf(rule)) {
 		switch {
 		case other.SipDispatchRuleId == rule.SipDispatchRuleId || !r.conflict(other, rule):
 		case r.owns(scope, other):

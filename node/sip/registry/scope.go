@@ -129,7 +129,7 @@ func (r *Registry) owns(scope *config.Scope, rule *livekit.SIPDispatchRuleInfo) 
 // call, so it needs a trunk that no other scope uses.
 func (r *Registry) Permits(rule *livekit.SIPDispatchRuleInfo, trunkID, trunkName string) bool {
 	scope := r.ruleScope(rule)
-	return scope == nil || scope.AllowsTrunk(trunkID, trunkName) && (pinOf(rule) != "" || !slices.ContainsFunc(r.scopes(), func(other config.Scope) bool {
+	return scope == nil || scope.AllowsTrunk(trunkID, trunkName) && (PINOf(rule) != "" || !slices.ContainsFunc(r.scopes(), func(other config.Scope) bool {
 		return other.Name != scope.Name && other.AllowsTrunk(trunkID, trunkName)
 	}))
 }
@@ -150,7 +150,7 @@ func (r *Registry) checkScope(scope *config.Scope, rule *livekit.SIPDispatchRule
 		return denied("the room preset is not in presets of the scope %q")
 	case !r.owns(scope, rule):
 		return denied("trunk_ids contains a trunk that is not in sip_trunks of the scope %q")
-	case pinOf(rule) == "" && !slices.ContainsFunc(r.inboundNames(), func(t trunkName) bool { return r.matchesTrunk(rule, t) }):
+	case PINOf(rule) == "" && !slices.ContainsFunc(r.inboundNames(), func(t trunkName) bool { return r.matchesTrunk(rule, t) }):
 		return denied("a rule without a PIN needs a trunk that only the scope %q uses: set a PIN")
 	}
 	return nil

@@ -29,7 +29,7 @@ func (r *Registry) checkRule(rule *livekit.SIPDispatchRuleInfo) error {
 		return invalid("the rule does not specify a room: set rule.dispatch_rule_direct.room_name")
 	case len(RoomOf(rule)) > state.MaxName:
 		return invalid("the room name or prefix is longer than %d bytes", state.MaxName)
-	case len(pinOf(rule)) > config.MaxPINLength:
+	case len(PINOf(rule)) > config.MaxPINLength:
 		return invalid("pin is longer than %d digits", config.MaxPINLength)
 	}
 	return cmp.Or(
