@@ -9,6 +9,10 @@
 // (expiry.go).
 //
 // A node outside a meeting's regions relays ciphertext for its callers, but stores none.
+//
+// A file is on two nodes, and on each node that has served it. It survives a restart, and a lost copy is replaced. A
+// node deletes its copies within two sweeps of learning that the meeting is over. While another node is unreachable, an
+// empty meeting may continue there, so the deletion waits for up to 5 minutes.
 package attachments
 
 import (

@@ -7,6 +7,10 @@
 //
 // Copies and stays are shared entries of the store, so they need no quorum and never reach Raft. Each node also keeps
 // them in a file for each room (archive.go), from which it restores them after a restart (restore.go).
+//
+// A restarted node must not bring back what hosts have deleted meanwhile, so it asks the other nodes first. It
+// withholds its messages while none of them answers, or while two do not. With a quorum, it stops waiting for a node
+// after 5 minutes. A room's file is deleted within a minute of the node learning that the room has closed.
 package chat
 
 import (

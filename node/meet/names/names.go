@@ -1,5 +1,14 @@
 // Package names compares and searches the names of people, and reads the lists of them that users paste. It does no
 // I/O.
+//
+// A list is one name on each line, a table, or the recipients or headers of an e-mail. In a table, headings such as
+// "Nom" and "Prénom" select the columns. Without them, the name is the first column of names, or the first two if it
+// has single words (table.go). A bare address gets its user's name, or else one made from the address.
+//
+// A line that is certainly a title, a heading, a section, a total, or an e-mail's subject or date is left out and
+// reported. One that may be, or is an e-mail's sender, copy or text, becomes a question to the user (doubt.go). An
+// unreadable or repeated line fails the list. The words of titles are known in the page's languages (vocabulary.go). A
+// title without one is only noticed if it is set apart, or written differently from the names.
 package names
 
 import (

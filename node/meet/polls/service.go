@@ -17,6 +17,13 @@
 // with a key that never enters the store (keys.go). The count publishes the ballots in the order of their receipts, and
 // every node then deletes the key.
 //
+// # Audience
+//
+// Those outside a vote's audience learn nothing of it, except that their page is asked to read the polls again. After a
+// recess in which the room has closed, a co-host sees a vote of the members from that sitting if they were present or a
+// co-host when it ended, or if anyone with the link could enter then. A poll only opens with the wording that the chair
+// saw.
+//
 // # After a takeover
 //
 // A count is conditional. Both of its commits are part of one transaction, which Raft refuses if another node has

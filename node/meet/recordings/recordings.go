@@ -4,6 +4,10 @@
 //
 // A host's edit of a document is conditional on the version that its node lists. If two nodes each accept one, both are
 // kept (files.Service.Revise). A deletion is idempotent, and also covers what nodes store later.
+//
+// Parts from the two sides of a partition can overlap (parts.go). Deleting the last listed part of an ended recording
+// also discards the parts that nodes have yet to finish. Every 10 minutes, package files adopts the files that its
+// index lacks. They expire counting from their modification time, and are limited to the regions in room_regions.
 package recordings
 
 import (

@@ -7,6 +7,13 @@
 //   - sidelined.go decides who receives nothing from the main room, although they are in it.
 //   - closings.go decides when a closed session pauses the live outputs.
 //   - replay.go decides which earlier chat messages a person may read.
+//
+// A participant receives only what is said while they are admitted. They get no subtitle of an utterance that started
+// before they joined, and their video starts at least 2 s after the host's decision, because a subscription starts with
+// stored frames. Frames that another node has just replayed can be up to 2 s older for each link.
+//
+// A lock spares a participant whose node has failed, restarted or moved them for a minute after the room has found them
+// missing, and one who is between two groups for up to 2 minutes.
 package rights
 
 import (

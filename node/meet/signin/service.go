@@ -3,6 +3,10 @@
 // An attempt to sign in lives in a cookie (attempt.go), so any node can complete it and anonymous requests store
 // nothing. A session is a cookie whose hash is in the cluster's store (session.go), so it depends on no signing key and
 // can be revoked, also by the provider (logout.go). The provider (provider.go) is contacted only to sign in and out.
+//
+// A logout at the provider, a user's sign-out and an operator's need no quorum. They succeed once every reachable node
+// has disconnected the calls, and fail if one has not confirmed that within 4 s. A node that is cut off disconnects
+// them when the partition heals.
 package signin
 
 import (

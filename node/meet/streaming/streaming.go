@@ -1,6 +1,9 @@
 // Package streaming lets hosts stream a meeting's main room to one of the RTMP servers that the operator has listed. It
 // has no state of its own: egress knows the streams, and keeps their keys out of its responses, webhooks and logs.
 // pause.go keeps a closed session out of them.
+//
+// A paused stream stays connected. A lock or a move to the waiting room is only acknowledged once the stream's node has
+// paused it, and the host gets an error if that node does not answer.
 package streaming
 
 import (

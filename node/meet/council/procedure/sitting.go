@@ -1,6 +1,8 @@
 // Package procedure has a council's rules of procedure. It does no I/O.
 //
 //   - edits.go changes the list of members, the rules, and what the chair notes for one sitting.
+//   - revision.go recognises a member in an edited list: by their name, by their address and a part of their name, or
+//     despite a typing error.
 //   - sitting.go says who attends, and gives each member at most one ballot.
 //   - outcome.go derives the quorum and the outcome from a stored vote alone.
 //   - suggest.go proposes which participant a member is.
