@@ -7,11 +7,22 @@ import { exemptPages, pageRules } from "../../node/web/page/eslint.mjs";
 /** Files that predate the linter, by directory. Do not add to this list. */
 const exempt = {
   "bench/e2e": ["run.mjs"],
-  "bench/e2e/cases": [
-    "again.mjs", "agent.mjs", "alerts.mjs", "backend.mjs", "broadcast.mjs", "codecs.mjs", "components.mjs", "console.mjs",
-    "demo.mjs", "doors.mjs", "drain.mjs", "ffmpeg.mjs", "figures.mjs", "firefox.mjs", "gestures.mjs", "haste.mjs", "join.mjs",
-    "live.mjs", "mesh.mjs", "narrow.mjs", "pages.mjs", "phones.mjs", "proxies.mjs", "record.mjs", "rights.mjs", "sdk.mjs",
-    "secret.mjs", "sharp.mjs", "talk.mjs", "turn.mjs", "watch.mjs", "whip.mjs", "words.mjs",
+  "bench/e2e/acts/clients": [
+    "agent-dispatch.mjs", "built-in-page.mjs", "client-races.mjs", "hands-and-reactions.mjs", "react-components.mjs",
+    "reconnects.mjs", "sdk-encryption.mjs", "server-api.mjs", "server-sdks.mjs",
+  ],
+  "bench/e2e/acts/codecs": ["codec-features.mjs"],
+  "bench/e2e/acts/gate": [
+    "demo-page.mjs", "firefox.mjs", "join.mjs", "mesh-routing.mjs", "messages-and-mute.mjs", "permissions.mjs",
+    "streams-and-rpc.mjs", "subscriptions.mjs", "tokens-and-leaving.mjs",
+  ],
+  "bench/e2e/acts/ingress": ["whip-browser.mjs", "whip-ffmpeg.mjs"],
+  "bench/e2e/acts/monitoring": ["console.mjs", "idle-participant-cost.mjs", "prometheus-alerts.mjs"],
+  "bench/e2e/acts/network": ["turn.mjs"],
+  "bench/e2e/acts/phones": ["sip-phones.mjs"],
+  "bench/e2e/acts/recording": ["recorded-files.mjs"],
+  "bench/e2e/acts/timings": [
+    "congested-link.mjs", "drain.mjs", "full-resolution.mjs", "live-stream.mjs", "newcomer-latency.mjs", "reverse-proxies.mjs",
   ],
   "bench/e2e/lib": [
     "act.mjs", "baresip.mjs", "browser.mjs", "check.mjs", "cluster.mjs", "namespace.mjs", "people.mjs", "program.mjs",
@@ -26,7 +37,8 @@ const exempt = {
 
 /** Scripts in bench/e2e that start nodes without network/deployment.mjs. Do not add to this list. */
 const ownLauncher = [
-  "cases/{hls,https,ingress,interop,kamailio,oldclient,screens,service,settings,subtitles,turnproxy}.mjs",
+  "acts/*/{hls-failover,https-acme,rtmp-srt-ingress,whip-interop,sip-kamailio}.mjs",
+  "acts/*/{old-client,screens,service-failover,room-settings,subtitles,turn-proxy}.mjs",
   "large/meeting.mjs", "scaling/*.mjs", "test/standing.test.mjs", "verdicts/stage.mjs", "weak/nodes.mjs",
 ];
 
@@ -49,7 +61,7 @@ export default [
   },
   {
     files: ["**/*.{js,mjs}"],
-    ignores: ["**/page/**", "!node/*/page/test/**"],
+    ignores: ["**/page/**", "!node/*/page/test/**", "!bench/e2e/acts/page/*.mjs", "!bench/e2e/acts/page/drafts/**"],
     languageOptions: { globals: globals.nodeBuiltin },
   },
   {

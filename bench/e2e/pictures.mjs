@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { open } from "./lib/browser.mjs";
 import { speakingMicrophone, startModels } from "./lib/models.mjs";
 import { drawn } from "./page/drawn.mjs";
-import { openOffice } from "./workday/office.mjs";
+import { openOffice } from "./lib/meetingservice.mjs";
 
 const VIEWPORT = { width: 1220, height: 780 }; // a narrower page hides the labels of its buttons
 const LOOKS = [

@@ -5,7 +5,7 @@
 //   2. Two participants meet over wss, one of them through TCP port 443 alone.
 //   3. They were not interrupted, and they see a third participant who has joined on another node.
 import { createInterface } from "node:readline";
-import { framesFlow, meet } from "../cases/https.mjs";
+import { framesFlow, meet } from "../acts/network/https-acme.mjs";
 import { assert, until } from "../lib/check.mjs";
 import { Namespace } from "../lib/namespace.mjs";
 import { get, pebble } from "../lib/pebble.mjs";

@@ -1,50 +1,44 @@
-// Assigns each act to the gate (.ci/run) or to one acceptance group (.ci/acceptance).
-import { Failure } from "./check.mjs";
+// Each directory in acts is a group: the gate (.ci/run), or the acceptance group of that name (.ci/acceptance). Its
+// index.mjs lists its acts in the order in which they run.
+import { readdir } from "node:fs/promises";
+import { assert } from "./check.mjs";
+import { file } from "./site.mjs";
 import { limits } from "./timings.mjs";
 
 /**
- * The names of each group's acts. A name that ends in a hyphen is a prefix, and the first group that matches has the act.
- * @type {Record<string, string[]>}
+ * @typedef {object} Case
+ * @property {string} name
+ * @property {number} seconds its timeout
+ * @property {(ctx: object) => Promise<unknown>} run
+ * @property {boolean} [vital] the later cases of its act depend on it
+ * @property {boolean} [manual] no group runs it, because it needs something that no package provides, such as the H.264
+ *   plugin that Firefox downloads
+ * @property {import("./standing.mjs").Allowance} [allow]
  */
-export const groups = {
-  gate: ["meeting", "demo", "firefox", "hung-node", "service-failover"],
-  timings: Object.keys(limits),
-  clients: ["pages", "again", "mid-offer", "haste", "backend", "agent", "gated", "secret", "components", "settings", "old-client", "sdk", "sdk-"],
-  codecs: ["codecs", "codecs-", "matrix-"],
-  service: ["screens-", "service-", "subtitles", "editor-", "speech-engine"],
-  minutes: ["installed-minutes"],
-  page: ["page-"],
-  organisation: ["organisation-"],
-  council: ["council-"],
-  encryption: ["encryption-"],
-  files: ["files-"],
-  recording: ["record", "hls"],
-  ingress: ["whip", "interop", "ingress"],
-  phones: ["phones", "kamailio"],
-  network: ["turn", "turn-proxy-", "https", "soak-"],
-  monitoring: ["console", "idle", "alerts"],
-};
 
 /**
- * Returns the group of an act. It throws for an act that no job would run.
- * @param {string} act
- * @returns {string}
+ * @typedef {object} Act
+ * @property {string} name also names its room
+ * @property {Case[]} cases
+ * @property {boolean} [dev] it uses the three nodes of the runner's `maille dev`, instead of starting its own
+ * @property {boolean} [stopsNode] it stops one of those, so it runs after the other acts that use them
+ * @property {boolean} [benchmark] it only runs with --timings
+ * @property {import("./standing.mjs").Allowance} [allow]
  */
-export function groupOf(act) {
-  const group = Object.keys(groups).find((g) => groups[g].some((name) => (name.endsWith("-") ? act.startsWith(name) : act === name)));
-  if (!group) throw new Failure(`the act "${act}" is in no group: add it to bench/e2e/lib/groups.mjs`);
-  return group;
-}
 
 /**
- * Returns the acts of a group. It leaves out the cases marked as manual, which need something that no package provides, such
- * as the H.264 plugin that Firefox downloads.
- * @template {{name: string, cases: {manual?: boolean}[]}} Act
- * @param {Act[]} acts
+ * Returns the acts of a group, without their manual cases. It loads all groups, so that the gate notices a broken import.
  * @param {string} [group] without one, nothing is left out
- * @returns {Act[]}
+ * @returns {Promise<(Act & {group: string})[]>}
  */
-export function actsOf(acts, group) {
+export async function actsOf(group) {
+  const acts = [];
+  for (const name of await readdir(file("acts"))) {
+    for (const act of (await import(`../acts/${name}/index.mjs`)).default) acts.push({ ...act, group: name });
+  }
+  const timed = new Set(acts.filter((act) => act.group === "timings").map((act) => act.name));
+  const unmatched = timed.symmetricDifference(new Set(Object.keys(limits)));
+  assert(unmatched.size === 0, `only one of acts/timings and lib/timings.mjs has ${[...unmatched].join(", ")}`);
   if (!group) return acts;
-  return acts.filter((act) => groupOf(act.name) === group).map((act) => ({ ...act, cases: act.cases.filter((c) => !c.manual) }));
+  return acts.filter((act) => act.group === group).map((act) => ({ ...act, cases: act.cases.filter((c) => !c.manual) }));
 }

@@ -19,11 +19,11 @@ export const limits = {
   // A drain may freeze a 30 fps camera for 500 ms. A freeze is the interruption plus up to one frame interval on each
   // side of it, which leaves 433 ms for ICE, DTLS and a keyframe. The test camera has 8 fps: 433 + 2 * 125 ms.
   drain: { "drain: longest video freeze": 683 },
-  newcomers: {},
-  live: { "new subscriber: median time from receiving a frame to showing it": 100 },
-  sharp: { "camera: first frame to full width": 2, "screen_share: first frame to full width": 2 },
-  "sharp-busy": { "camera, busy machine: first frame to full width": 2, "screen_share, busy machine: first frame to full width": 2 },
-  narrow: {
+  "first-frame": {},
+  "newcomer-latency": { "new subscriber: median time from receiving a frame to showing it": 100 },
+  "full-resolution": { "camera: first frame to full width": 2, "screen_share: first frame to full width": 2 },
+  "full-resolution-busy": { "camera, busy machine: first frame to full width": 2, "screen_share, busy machine: first frame to full width": 2 },
+  "congested-link": {
     "congested link: time to the lowest layer": 3,
     // About 280 ms. One 25 kB frame of the highest layer, sent before any feedback shows the narrower link, delays
     // audio by about as much. How much of that is concealed depends on where it falls between the microphone's beeps.
@@ -31,7 +31,7 @@ export const limits = {
     "congested link: time on the highest layer": 0,
     "recovered link: time to the highest layer": 15,
   },
-  broadcast: {
+  "live-stream": {
     "rtmp: longest time between two packets of a track": 100,
     "srt: longest time between two packets of a track": 100,
     "rtmp: longest silence of the speaker": 100,
@@ -55,10 +55,10 @@ export const limits = {
   "rejoin-page": { "node killed: audio gap, Firefox, page": 2500 },
   "rejoin-2pc": { "node killed: audio gap, Firefox, 2pc": 4000 },
   "group-move": { "group move: longest audio gap, Chromium": 1000, "group move: longest audio gap, Firefox": 1000 },
-  "detour-chromium": { "path cut: audio gap, chromium": 2000, "path repaired: audio gap, chromium": 200 },
-  "detour-firefox": { "path cut: audio gap, firefox": 2000, "path repaired: audio gap, firefox": 200 },
-  "detour-ports-page": { "media ports closed: audio gap, page": 5000 },
-  "detour-ports-sdk": { "media ports closed: audio gap, 1pc": 5500 },
+  "partial-outage-chromium": { "path cut: audio gap, chromium": 2000, "path repaired: audio gap, chromium": 200 },
+  "partial-outage-firefox": { "path cut: audio gap, firefox": 2000, "path repaired: audio gap, firefox": 200 },
+  "partial-outage-ports-page": { "media ports closed: audio gap, page": 5000 },
+  "partial-outage-ports-sdk": { "media ports closed: audio gap, 1pc": 5500 },
 };
 
 /**

@@ -1,5 +1,5 @@
 // What a back end does with LiveKit's server SDK for JavaScript. calls.py does the same with the one
-// for Python, and ../cases/sdk.mjs has what each call must answer. Every answer is printed as a line of
+// for Python, and ../acts/clients/server-sdks.mjs has what each call must answer. Every answer is printed as a line of
 // JSON. LIVEKIT_URL, LIVEKIT_API_KEY and LIVEKIT_API_SECRET say where the server is.
 import readline from "node:readline";
 import {

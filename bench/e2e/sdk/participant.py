@@ -1,4 +1,4 @@
-"""A participant with LiveKit's Python SDK, for ../cases/sdk-failover.mjs. Its arguments are a URL and a token.
+"""A participant with LiveKit's Python SDK, for ../acts/clients/sdk-failover.mjs. Its arguments are a URL and a token.
 
 It sends a tone, messages and data track frames, and prints what it receives as JSON lines. SIGUSR2 mutes or unmutes it.
 """

@@ -10,11 +10,11 @@ import { file } from "../lib/site.mjs";
 import { standing } from "../lib/standing.mjs";
 import { starvation } from "../lib/starvation.mjs";
 import { all, Deployment } from "../network/deployment.mjs";
-import { startAudioServer } from "./audioserver.mjs";
+import { startAudioServer } from "../lib/audioserver.mjs";
 import { lipSyncOffset, trend } from "./figures.mjs";
-import { installDevices, resetCameraClock } from "./page/devices.mjs";
+import { installDevices, resetCameraClock } from "../page/devices.mjs";
 import { observeMarks } from "./page/lipsync.mjs";
-import { prioritiseMediaThreads } from "./scheduling.mjs";
+import { prioritiseMediaThreads } from "../lib/scheduling.mjs";
 
 const REGIONS = ["paris", "lyon", "reunion"];
 const RTT_MS = { "paris reunion": 180, "lyon reunion": 180 };
@@ -40,7 +40,7 @@ const CHEAP_PAINTING = {
   chromiumFlags: ["--force-device-scale-factor=0.5"],
   firefoxPrefs: { "layout.css.devPixelsPerPx": "0.3", "layout.frame_rate": 30 },
 };
-const SCREEN_HEIGHT = 540; // see devices.mjs
+const SCREEN_HEIGHT = 540; // see ../page/devices.mjs
 const BOT_WITH_CAMERA = "paris-0";
 
 // All participants start on the same cores, so the first screen share waits for that load to pass. Freezes count.

@@ -12,11 +12,11 @@
 // has every freeze of 500 ms or more, and every sample.
 //
 // To save CPU time, the browsers paint the page scaled down, and Firefox at 30 Hz, but they request video for the full
-// size. The nodes get CPU priority over the browsers, and run with GOMAXPROCS=1 (scheduling.mjs).
+// size. The nodes get CPU priority over the browsers, and run with GOMAXPROCS=1 (lib/scheduling.mjs).
 import { playOnce } from "../lib/act.mjs";
 import { assert } from "../lib/check.mjs";
 import { soak } from "./meeting.mjs";
-import { prioritiseServers } from "./scheduling.mjs";
+import { prioritiseServers } from "../lib/scheduling.mjs";
 
 // A rebinding lasts until the next connectivity check (at most 6 s, RFC 7675 section 5.1) and a keyframe.
 const LIMITS = { freezeMs: 1000, rebindingMs: 8000, lipSyncMs: 80 };

@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { until } from "../lib/check.mjs";
 import { start } from "../lib/program.mjs";
-import { startAudioServer } from "../soak/audioserver.mjs";
+import { startAudioServer } from "../lib/audioserver.mjs";
 import { startSpeaking } from "./page/words.mjs";
 
 /**

@@ -12,7 +12,7 @@ import { Report, until } from "../lib/check.mjs";
 import { site } from "../lib/site.mjs";
 import { StarvationMonitor } from "../lib/starvation.mjs";
 import { Deployment } from "../network/deployment.mjs";
-import { shows } from "../workday/office.mjs";
+import { shows } from "../lib/meetingservice.mjs";
 import { microphones } from "./microphones.mjs";
 import { watchLag, watchSubtitles } from "./page/words.mjs";
 

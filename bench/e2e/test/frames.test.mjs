@@ -11,7 +11,7 @@ import { generatePrimitives } from "../../../node/web/page/client/encryption/pri
 import * as sframe from "../../../node/web/page/client/encryption/sframe.js";
 import { Keyring } from "../../../node/web/page/client/encryption/keyring.js";
 import { Receiver, Sender } from "../../../node/web/page/client/encryption/streams.js";
-import { agreeWithGo, endpointOf } from "../encryption/peer.mjs";
+import { agreeWithGo, endpointOf } from "../acts/encryption/peer.mjs";
 import { file } from "../lib/site.mjs";
 import { generator, hex } from "./keyworld.mjs";
 

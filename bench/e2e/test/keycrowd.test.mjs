@@ -1,4 +1,4 @@
-// The key agreement among 150 at 100 ms RTT, with slow links and slow devices. bench/e2e/encryption/crowd.mjs repeats
+// The key agreement among 150 at 100 ms RTT, with slow links and slow devices. bench/e2e/acts/encryption/crowd.mjs repeats
 // the main cases on real nodes.
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,5 +1,5 @@
 // Chromium resumes its sessions on nodes of another release, with which it may negotiate another DTLS version.
-import { continuousMicrophone, longestGap, recordPlayout } from "../cases/failover.mjs";
+import { continuousMicrophone, longestGap, recordPlayout } from "../acts/timings/failover.mjs";
 import { assert, until } from "../lib/check.mjs";
 import { cli } from "../lib/cluster.mjs";
 import { assertHybrid } from "../lib/keyexchange.mjs";

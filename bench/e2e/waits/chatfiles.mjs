@@ -1,5 +1,5 @@
 // A file in the chat, from one browser to one in each other region, on fast lines. One of their nodes has the second copy.
-import { fetchFile, reads, sendFile } from "../hybrid/chatting.mjs";
+import { fetchFile, reads, sendFile } from "../lib/chat.mjs";
 import { assert } from "../lib/check.mjs";
 import { Deployment } from "../network/deployment.mjs";
 import { timed } from "./timing.mjs";

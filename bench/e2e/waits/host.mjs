@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { open } from "../lib/browser.mjs";
 import { signIn, startProvider } from "../lib/provider.mjs";
 import { Deployment } from "../network/deployment.mjs";
-import { PORT as PROVIDER_PORT, startProxy } from "../organisation/providers.mjs";
+import { PORT as PROVIDER_PORT, startProxy } from "../lib/identityproviders.mjs";
 import { measure, painted, timed } from "./timing.mjs";
 
 /** The most that meetings.per_user allows. */

@@ -8,7 +8,7 @@ import path from "node:path";
 import { launch, launchFirefox } from "../lib/browser.mjs";
 import { Failure } from "../lib/check.mjs";
 import { file } from "../lib/site.mjs";
-import { startAudioServer } from "../soak/audioserver.mjs";
+import { startAudioServer } from "../lib/audioserver.mjs";
 import { median } from "./figures.mjs";
 import { CAMERA, codecs, Meeting, RECOVERY_TIMEOUT_S } from "./meeting.mjs";
 import { phases } from "./phases.mjs";

@@ -1,5 +1,5 @@
 /**
- * Returns when the flashes of devices.mjs were shown and its beeps were played, in milliseconds. It reads the decoded
+ * Returns when the flashes of ../../page/devices.mjs were shown and its beeps were played, in milliseconds. It reads the decoded
  * media instead of statistics, which would take the node's sender reports on trust. The function is serialised, so it
  * must be self-contained.
  * @param {object} client the page's test client

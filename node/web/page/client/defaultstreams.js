@@ -1,7 +1,7 @@
 // @ts-check
 // libwebrtc plays an SSRC that no offer names through a default stream. That has a receiver's transform only if the
 // receiver has started without an SSRC, so a node could otherwise be heard and seen in an end-to-end encrypted meeting.
-// bench/e2e/encryption/unsignalled.mjs checks this behaviour.
+// bench/e2e/acts/encryption/unsignalled.mjs checks this behaviour.
 
 /** In ms after an offer has retired an SSRC, when its last packets can have arrived. */
 const CHECK_DELAYS = [200, 1000, 3000, 10_000];
