@@ -1,11 +1,13 @@
-// Command published keeps bench/RESULTS.md true. Run it from the repository root.
+// Command published keeps the figures of bench/RESULTS.md and the README true. Run it from the repository root.
 //
 // Given the --out directories of load tests, it compares them with the table of meeting scenarios, and fails if they
-// are much worse. Without arguments, it draws the page's bar charts from its tables.
+// are much worse. With -headlines DIRECTORY, it compares the results of bench/headlines.sh with the README. Without
+// arguments, it draws the page's bar charts from its tables.
 package main
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 
@@ -14,13 +16,23 @@ import (
 )
 
 func main() {
-	if err := run(os.Args[1:]); err != nil {
+	headlines := flag.String("headlines", "", "the directory that bench/headlines.sh has written")
+	flag.Parse()
+	if err := run(*headlines, flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func run(dirs []string) error {
+func run(headlines string, dirs []string) error {
+	if headlines != "" {
+		readme, readmeErr := os.ReadFile("README.md")
+		measured, err := readHeadlines(headlines)
+		if err := errors.Join(readmeErr, err); err != nil {
+			return err
+		}
+		return compareHeadlines(os.Stdout, string(readme), measured)
+	}
 	if len(dirs) == 0 {
 		return writePlots()
 	}
