@@ -66,7 +66,11 @@ picture: effects build $(NODE_MODULES) ## regenerate the screenshots of the READ
 clean: ## delete what the other targets have built or installed in this directory
 	rm -rf bin bench/out bench/e2e/node_modules $(NODE_SDK)/node_modules $(VENVS) .ci/python/venv node/web/effects/libraries/*.gz
 
-##@ Check a change (.ci/run runs all of these, with a part of e2e)
+##@ Check a change
+
+BASE ?= main
+check: ## run the gate and the acceptance groups that your changes since BASE=main need (requires root); ARGS=-n only lists them, with reasons and durations
+	@go run ./bench/check -base '$(BASE)' $(ARGS)
 
 lint: ## check formatting and go.mod, and run go vet and staticcheck
 	@out=$$($(TOOL) gofumpt -l $$(git ls-files -co --exclude-standard '*.go' ':!:*.pb.go')) || exit 1; \
@@ -83,9 +87,6 @@ lint-js: $(NODE_MODULES) ## run ESLint on every JavaScript file that bench/e2e/e
 lint-py: ## run ruff on every Python file that .ci/python/exempt.txt does not list, and mypy --strict on those that are not tests
 	@.ci/python/lint
 
-test: ## run the Go tests (no browser); FULL_TESTS=1 adds the slow ones
-	go test ./...
-
 test-js: build $(NODE_MODULES) ## run the JavaScript unit tests, and those of the browser test runner
 	node --test --test-reporter spec node/*/page/test/*.test.mjs bench/e2e/test/*.test.mjs
 
@@ -98,17 +99,13 @@ CONCURRENT = $(shell go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPa
 race: ## run the quick tests of every concurrent package with the race detector; ARGS='-short=false -timeout 2h' runs all tests
 	@GORACE=atexit_sleep_ms=0 go test -race -cpu 1 -vet=off -short $(ARGS) $(CONCURRENT)
 
-e2e: build $(NODE_MODULES) ## run the browser cases; ARGS='--group gate' or ARGS='--only hung-node' selects some
+e2e: build $(NODE_MODULES) ## run the browser cases; ARGS='--group gate' or ARGS='--only hung-node' selects some, and ARGS=NAME a suite of bench/e2e/lib/suite.mjs
 	node bench/e2e/run.mjs $(ARGS)
 
 ##@ Accept a feature
 
 acceptance: ## run the acceptance groups listed below, which install their tools (requires root); ONLY='phones upgrade' selects groups
 	@.ci/acceptance $(ONLY)
-
-# The tests run in single-threaded worker processes, so -cpu 1 (see the target race) still uses all cores.
-race-nodes: ## run bench/integration with the race detector (10 min); ARGS='-run Drain' selects tests
-	GORACE=atexit_sleep_ms=0 go test -race -cpu 1 -vet=off -timeout 1h $(ARGS) ./bench/integration
 
 bench-timings: build $(NODE_MODULES) ## check the timings of the browser tests against bench/e2e/lib/timings.mjs (11 min, requires root and an idle machine); ARGS='--only drain' selects acts
 	node bench/e2e/run.mjs --out bench/out/timings --group timings --timings $(ARGS)
@@ -134,18 +131,8 @@ install-test: $(NODE_MODULES) ## install the Debian package on three systemd mac
 drift-test: protocol-test ## find what nodes do not know of the checkouts MEET=DIRECTORY and LIVEKIT='DIRECTORY...' (see "Make a release" in CONTRIBUTING.md)
 	@status=0; go run ./bench/drift '$(MEET)' $(LIVEKIT) || status=1; node bench/e2e/protocol/meet.mjs '$(MEET)' && exit $$status
 
-# Steps of acceptance groups.
-GENERATED := proto node/web/page/client/messages.js node/web/page/test/testdata node/web/assets/bundles
-generated: generate
-	@git diff --exit-code --stat -- $(GENERATED) || { echo 'generated code is stale: run make generate and commit'; exit 1; }
-	@out=$$(git ls-files --others --exclude-standard -- $(GENERATED)); \
-		if [ -n "$$out" ]; then printf 'generated but not committed:\n%s\n' "$$out"; exit 1; fi
-
 protocol-test: $(NODE_MODULES)
 	node bench/e2e/protocol/check.mjs
-
-minutes-test: build
-	go run ./bench/speech -speech "$$(bench/speech/install.sh whisper-tiny)" -chat "$$(bench/speech/install.sh smollm2)"
 
 ##@ Search for rare bugs
 
@@ -161,9 +148,10 @@ closed-meetings: ## compare who may do and see what in random meetings with a mo
 	go test -count=1 -timeout 0 -run '^TestClosedMeeting(SignOuts)?$$' ./bench/integration -closed-seeds $(CLOSED_SEEDS)
 
 WAN_SEEDS ?= 1-500
+WAN_NODE_SEEDS ?= 1-30
 untidy-networks: ## hold a meeting over generated networks, and compare it with their best routes (25 min); WAN_SEEDS=7-7 replays one
 	go test -count=1 -timeout 0 -run '^TestUntidyNetworks$$' ./relay/link -wan-seeds $(WAN_SEEDS)
-	go test -count=1 -timeout 0 -run '^TestUntidyNetworks$$' ./bench/integration -wan-seeds 1-30
+	go test -count=1 -timeout 0 -run '^TestUntidyNetworks$$' ./bench/integration -wan-seeds $(WAN_NODE_SEEDS)
 
 exhaustive: ## run at full size what the group full only samples: every API boundary, more seeds and a long webhook outage
 	FULL_TESTS=1 EXHAUSTIVE=1 GOMAXPROCS=2 go test -count=1 -timeout 3h ./bench/integration -meeting-seeds 10 -transcript-seeds 10
@@ -188,6 +176,9 @@ soak: build $(NODE_MODULES) ## hold a 60-minute meeting in three regions with Ch
 
 ##@ Measure (needs an idle machine)
 
+bench-headlines: build $(NODE_MODULES) ## measure the README's capacity, large meeting and packet loss, and fail if a figure is half as good (8 min, requires root); PEER=/path/to/livekit-server adds LiveKit's
+	PEER='$(PEER)' bench/headlines.sh
+
 bench-year: build ## simulate a year of the meeting service for 200,000 users, and restart a node with its state (8 min, needs 8 GB of memory)
 	bench/year.sh bin/maille
 
@@ -205,12 +196,6 @@ CHAOS := chaos-kill chaos-quorum chaos-leader chaos-freeze chaos-disks chaos-cut
 chaos: build ## kill and freeze nodes, partition the network and fill disks during a meeting, and print the media gaps (8 min); CHAOS=chaos-kill selects scenarios
 	@$(call scenarios,$(CHAOS),bench/out/chaos); bin/maille bench table --faults $(CHAOS:%=bench/out/chaos/%) && exit $$status
 
-bench-browser: build $(NODE_MODULES) ## join a 150-participant meeting in three regions with Chromium through a 1 Mbit/s uplink (2 min, requires root); ARGS=--publish also publishes a camera and a microphone
-	node bench/e2e/run.mjs browser $(ARGS)
-
-bench-page: build $(NODE_MODULES) ## measure how soon the built-in page plays the speakers of a 150-participant meeting (1 min, requires root); ARGS=--open-microphones mutes nobody
-	node bench/e2e/run.mjs page $(ARGS)
-
 bench-frontend: build bin/maille-released $(NODE_MODULES) ## compare the built-in page with the released one (5 min, requires root); ARGS='--only first-visit' selects a figure
 	node bench/e2e/run.mjs frontend $(ARGS)
 
@@ -226,12 +211,9 @@ bench-quality: build $(NODE_MODULES) ## measure the page's video quality and bit
 bench-link: ## count video stalls on a lossy link, compare on-time delivery under packet loss over a maille link, plain UDP and one QUIC connection, and measure the CPU time per relayed packet
 	FULL_TESTS=1 go test -count=1 -v -run '^(TestStallTable|TestDeliveryUnderLoss)$$' -bench '^(BenchmarkRelayed)$$' ./relay/link -stall-minutes 10 -all-baselines
 
-bench-capacity: build ## find how many participants a node, or PEER=/path/to/livekit-server, carries on BUDGET=50 percent of a core; requires root
+bench-capacity: build ## find how many participants a node, PEER=/path/to/livekit-server or PEER=janus carries on BUDGET=50 percent of a core; requires root
+	$(if $(filter janus,$(PEER)),go build -o bin/janus-bridge ./bench/janus)
 	PEER='$(PEER)' BUDGET='$(BUDGET)' bench/capacity.sh $(ARGS)
-
-bench-janus: build ## find the capacity of Janus (Debian's package) and of a node, with the same media and BUDGET; requires root
-	go build -o bin/janus-bridge ./bench/janus
-	for peer in janus ''; do PEER=$$peer BUDGET='$(BUDGET)' bench/capacity.sh bench/janus/office.yaml $(ARGS) || exit; done
 
 bench-peer: build ## compare packets sent to clients per CPU second with PEER=/path/to/livekit-server and with the kernel alone; ARGS='5:0:20 --rounds 1' runs one meeting
 	PEER='$(PEER)' bench/peer.sh $(ARGS)
@@ -242,12 +224,6 @@ bench-count: build ## count a node's packets, system calls and wake-ups per seco
 
 bench-connect: build $(NODE_MODULES) ## compare the time to connect in Chromium at 100 ms RTT with PEER=/path/to/livekit-server (1 min)
 	node bench/e2e/run.mjs connect --livekit '$(PEER)'
-
-bench-crowd: build ## measure a meeting of four while CROWD=500 listeners join it (2 min, requires root)
-	bench/crowd.sh
-
-bench-joins: build ## measure the CPU time per join while a room grows to 1,000 participants
-	bench/joins.sh
 
 bench-serial: ## measure the largest share of a 16-shard node's CPU time that one goroutine or one lock carries (2 min)
 	go test -v -run '^$$' -bench SerialFraction -benchtime 750x ./node/rtc

@@ -50,6 +50,8 @@ jobs:
       matrix:
         include:
           - target: bench-results
+          - target: bench-headlines
+            packages: chromium ffmpeg iproute2
           - target: chaos
           - target: bench-link
           - target: bench-placement
@@ -70,6 +72,8 @@ jobs:
           - target: fuzz
           - target: explore
           - target: robustness
+          - target: closed-meetings
+          - target: untidy-networks
           - target: exhaustive
             packages: ffmpeg
           - target: soak

@@ -1,6 +1,6 @@
 // Command speech measures subtitles and transcripts with recorded human speech, and fails if they miss a target. With
 // -engine it measures the installed engine (`make bench-speech`), and with -speech what maille adds to a speech server
-// (`make bench-speech-server`). With -chat, it tests minutes instead (`make minutes-test`).
+// (`make bench-speech-server`). With -chat, it tests minutes instead (`make acceptance ONLY=service`).
 //
 // # Running it
 //
