@@ -30,8 +30,6 @@ const exempt = {
   ],
   "bench/e2e/page": ["client.mjs", "drawn.mjs", "http.mjs", "media.mjs", "meet.jsx"],
   "bench/e2e/sdk": ["calls.mjs"],
-  "bench/load/report": ["page.js"],
-  "bench/load/report/uplot": ["uPlot.iife.min.js"],
   ...exemptPages,
 };
 

@@ -38,6 +38,8 @@ func entryPoints() (map[string]entryPoint, error) {
 		"console.js":   {path: "node/admin/page/main.js"},
 		"console.css":  {path: "node/admin/page/main.css"},
 		"probe.js":     {path: "bench/load/probe/page/probe.js"},
+		"report.js":    {path: "bench/load/report/page/main.js"},
+		"report.css":   {path: "bench/load/report/page/main.css"},
 		"floating.css": {path: "node/web/page/floating.css"},
 		"icon.svg":     {path: "node/web/page/icon.svg"},
 		"cipher.js":    {path: "node/web/page/client/encryption/worker.js"},

@@ -18,13 +18,6 @@ type asset struct {
 
 var assets = []asset{
 	{
-		pkg: "maille/bench/load/report", dirs: []string{"uplot"}, credits: []string{"uplot/LICENSE"},
-		component: component{
-			kind: "library", name: "uPlot", version: "1.6.32", purl: "pkg:npm/uplot@1.6.32", licences: []string{"MIT"},
-			source: "https://github.com/leeoniya/uPlot",
-		},
-	},
-	{
 		pkg: "maille/node/sip/prompts", dirs: []string{"en", "fr"}, credits: []string{"CREDITS.md"},
 		component: component{
 			kind: "data", name: "Voices of the phone prompts", licences: []string{"Apache-2.0", "CC-BY-4.0"},

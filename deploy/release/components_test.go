@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-const uPlotDir = root + "/bench/load/report/uplot/"
+// mit is as much of the MIT licence as identifies it.
+const mit = "Permission is hereby granted, free of charge, to any person to deal in the Software without restriction."
 
 // linked returns the components of a program that imports the directory a/b of a module with these files.
 func linked(t *testing.T, files map[string]string) ([]component, error) {
@@ -17,7 +18,7 @@ func linked(t *testing.T, files map[string]string) ([]component, error) {
 }
 
 func TestNoticesHaveFullTexts(t *testing.T) {
-	apache, mit := read(t, root+"/LICENSE"), read(t, uPlotDir+"LICENSE")
+	apache := read(t, root+"/LICENSE")
 	components, err := linked(t, map[string]string{"LICENSE": apache, "NOTICE.txt": "A credit.", "a/COPYING": mit, "unused/LICENSE": "Proprietary."})
 	must(t, err)
 	if len(components) != 1 || !slices.Equal(components[0].licences, []string{"Apache-2.0", "MIT"}) {
@@ -31,7 +32,6 @@ func TestNoticesHaveFullTexts(t *testing.T) {
 }
 
 func TestUnknownLicenceFails(t *testing.T) {
-	mit := read(t, uPlotDir+"LICENSE")
 	for name, files := range map[string]map[string]string{
 		"no licence":        {"NOTICE": "A credit."},
 		"unknown text":      {"LICENSE": "All rights reserved."},
@@ -46,17 +46,17 @@ func TestUnknownLicenceFails(t *testing.T) {
 }
 
 func TestEmbeddedAssets(t *testing.T) {
-	report := goPackage{
-		ImportPath: "maille/bench/load/report", Dir: root + "/bench/load/report", Module: &goModule{Main: true},
-		EmbedFiles: []string{"page.js", "uplot/uPlot.iife.min.js"},
+	prompts := goPackage{
+		ImportPath: "maille/node/sip/prompts", Dir: root + "/node/sip/prompts", Module: &goModule{Main: true},
+		EmbedFiles: []string{"en/bye.opus"},
 	}
-	components, err := embeddedAssets([]goPackage{report})
+	components, err := embeddedAssets([]goPackage{prompts})
 	must(t, err)
-	if len(components) != 1 || !strings.Contains(read(t, uPlotDir+"uPlot.iife.min.js"), "(v"+components[0].version+")") {
-		t.Error("assets does not list the embedded version of uPlot")
+	if len(components) != 1 || !strings.Contains(string(notices(components).data), strings.TrimSpace(read(t, prompts.Dir+"/CREDITS.md"))) {
+		t.Error("the notices lack the credits of the phone prompts")
 	}
-	report.EmbedFiles = append(report.EmbedFiles, "vendor/chart.js")
-	if _, err := embeddedAssets([]goPackage{report}); err == nil {
+	prompts.EmbedFiles = append(prompts.EmbedFiles, "vendor/chart.js")
+	if _, err := embeddedAssets([]goPackage{prompts}); err == nil {
 		t.Error("a directory of unknown origin is accepted")
 	}
 }

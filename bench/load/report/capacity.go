@@ -22,6 +22,6 @@ func capacityPage(w io.Writer, r *capacity.Report) error {
 	}
 	return t.Execute(w, struct {
 		*capacity.Report
-		assets
-	}{r, assetsWith("capacity.js")})
+		bundles
+	}{r, pageBundles()})
 }

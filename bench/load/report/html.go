@@ -5,20 +5,18 @@ import (
 	"fmt"
 	"html/template"
 	"io"
-	"math"
-	"strings"
 	"time"
 
 	"github.com/dustin/go-humanize"
 
 	"maille/bench/load/result"
+	"maille/node/web/assets"
 )
 
-//go:embed page.html page.js capacity.html capacity.js uplot
+//go:embed page.html capacity.html
 var files embed.FS
 
-// pageData is the input of the page.html template. The template escapes everything except the scripts and the style
-// sheet, which are embedded in this package.
+// pageData is the input of the page.html template. The template escapes everything except the bundles.
 type pageData struct {
 	*Summary
 	Overview overview
@@ -26,22 +24,18 @@ type pageData struct {
 	Shares   []result.Share
 	Rows     []row
 	Plots    plots
-	assets
+	bundles
 }
 
-// assets holds the plotting library and the script of a page.
-type assets struct {
-	Style         template.CSS
-	Library, Code template.JS
+// bundles are the style sheet and the script that are built from the directory "page". Each report contains them, so
+// that it opens without a server.
+type bundles struct {
+	Style  template.CSS
+	Script template.JS
 }
 
-func assetsWith(script string) assets {
-	licence := "/*\n" + strings.ReplaceAll(embedded("uplot/LICENSE"), "*/", "* /") + "*/\n"
-	return assets{
-		Style:   template.CSS(embedded("uplot/uPlot.min.css")),
-		Library: template.JS(licence + embedded("uplot/uPlot.iife.min.js")),
-		Code:    template.JS(embedded(script)),
-	}
+func pageBundles() bundles {
+	return bundles{template.CSS(assets.Bundle("report.css")), template.JS(assets.Bundle("report.js"))}
 }
 
 func embedded(name string) string {
@@ -53,33 +47,6 @@ func embedded(name string) string {
 type row struct {
 	Name, Help string
 	Times
-}
-
-// plots are the series that page.js draws.
-type plots struct {
-	Seconds  []int64     `json:"seconds"` // since the start
-	P50      []float64   `json:"p50"`
-	P95      []float64   `json:"p95"`
-	P99      []float64   `json:"p99"`
-	Packets  []int64     `json:"packets"`
-	Lost     []int64     `json:"lost"`
-	People   []int       `json:"people"`
-	Still    []int       `json:"still"`
-	Marks    []plotMark  `json:"marks"`
-	Ramp     float64     `json:"ramp"`
-	Percents []float64   `json:"percents"` // as a number of nines: 1 is 90%, 2 is 99%
-	Curves   []plotCurve `json:"curves"`
-}
-
-type plotMark struct {
-	At   float64 `json:"at"`
-	Text string  `json:"text"`
-}
-
-// plotCurve holds a distribution's value at each percentile in plots.Percents.
-type plotCurve struct {
-	Name   string    `json:"name"`
-	Values []float64 `json:"values"`
 }
 
 var functions = template.FuncMap{
@@ -127,51 +94,6 @@ func page(w io.Writer, r *result.Result, s *Summary) error {
 			{"Audio gap", "each participant's longest audio dropout", s.GapMS.Sound},
 			{"Video gap", "each participant's longest video freeze", s.GapMS.Picture},
 		},
-		assets: assetsWith("page.js"),
+		bundles: pageBundles(),
 	})
-}
-
-// nines is the highest percentile of the distribution plot, as a number of nines: 99.99%.
-const nines = 4
-
-func plotsOf(r *result.Result) (p plots) {
-	for i := range r.Seconds {
-		s := &r.Seconds[i]
-		p.Seconds = append(p.Seconds, s.Unix-r.Begun.Unix())
-		p.P50, p.P95, p.P99 = append(p.P50, ms(s.Delay.At(50))), append(p.P95, ms(s.Delay.At(95))), append(p.P99, ms(s.Delay.At(99)))
-		p.Packets, p.Lost = append(p.Packets, s.Received), append(p.Lost, s.Lost)
-		p.People, p.Still = append(p.People, s.People), append(p.Still, s.Frozen)
-	}
-	for _, m := range r.Marks {
-		p.Marks = append(p.Marks, plotMark{m.At.Sub(r.Begun).Seconds(), m.Text})
-	}
-	p.Ramp = r.Ramp.Seconds()
-	for n := 0.; n <= nines; n += .05 {
-		p.Percents = append(p.Percents, math.Round(100*n)/100)
-	}
-	curve := func(name string, h *result.Hist) {
-		if h.Count() == 0 {
-			return
-		}
-		c := plotCurve{Name: name}
-		for _, n := range p.Percents {
-			c.Values = append(c.Values, ms(h.At(100*(1-math.Pow(10, -n)))))
-		}
-		p.Curves = append(p.Curves, c)
-	}
-	near, far := result.Hist{}, result.Hist{}
-	for i := range r.Paths {
-		if r.Paths[i].From == r.Paths[i].To {
-			near.Merge(&r.Paths[i].Delay)
-		} else {
-			far.Merge(&r.Paths[i].Delay)
-		}
-	}
-	curve("latency within regions", &near)
-	curve("latency between regions", &far)
-	curve("join time", &r.Join)
-	curve("first frame", &r.Picture)
-	curve("audio gaps", &r.SoundGaps)
-	curve("video gaps", &r.PictureGaps)
-	return p
 }

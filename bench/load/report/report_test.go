@@ -131,10 +131,20 @@ func TestPageIsSelfContainedAndEscapesText(t *testing.T) {
 	if found := regexp.MustCompile(`(?i)(src|href)\s*=|@import|url\(\s*['"]?(https?:|//)|ZgotmplZ`).FindString(text); found != "" {
 		t.Errorf("the page has an external reference or a filtered value: %s", found)
 	}
-	for _, want := range []string{"149 of 150 participants", "Permission is hereby granted", "marseille", "90 MB", "kill node lyon-1"} {
+	for _, want := range []string{"149 of 150 participants", "Zoom in", ".plot .mark", "marseille", "90 MB", "kill node lyon-1"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q", want)
 		}
+	}
+}
+
+// The run starts late in a second of the clock, and no packet arrives in the second of its fault.
+func TestPlotsPutMarkInItsSecond(t *testing.T) {
+	start := time.Unix(100, 900e6)
+	r := &result.Result{Begun: start, Seconds: []result.Second{{Unix: 101}}, Marks: []result.Mark{{At: start.Add(200 * time.Millisecond), Text: "cut"}}}
+	b, err := json.Marshal(plotsOf(r))
+	if want := `{"seconds":[{"time_ms":2000,"duration_ms":1000,"received":0,"lost":0,"participants":0,"frozen":0}],"marks":[{"at":1100,"text":"cut"}],`; err != nil || !strings.HasPrefix(string(b), want) {
+		t.Errorf("got %s (%v), want %s", b, err, want)
 	}
 }
 

@@ -41,6 +41,9 @@ var current = sync.OnceValue(func() release {
 	return files
 })
 
+// Bundle returns the content of one of this build's bundles, for a document that no node serves. An unknown name gives "".
+func Bundle(name string) string { return string(current()[bundleDir+name].body) }
+
 // hashedName returns the last element of a bundle's URL, such as "call.0123456789abcdef01234567.js".
 func (f file) hashedName() string {
 	ext := path.Ext(f.name)

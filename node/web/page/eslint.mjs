@@ -12,8 +12,8 @@ export const exemptPages = {
 };
 
 /** The modules of node/web/page that know nothing of calls. */
-const TOOLKIT = new RegExp("^(i18n|browser/(keptdrafts|language|storage)|client/sleep|state/(drafts|effects|feedback|loop|store)"
-  + "|ui/(dialogs|download|drafts|elements|popovers|render|widgets))$");
+const TOOLKIT = new RegExp("^(i18n|browser/(keptdrafts|language|storage)|client/sleep|state/(drafts|effects|feedback|intervals|loop|store)"
+  + "|ui/(chart|chartscales|dialogs|download|drafts|elements|popovers|render|widgets))$");
 
 /** It reads the text, so that it also finds the imports of types. */
 const publicSurface = {
@@ -56,12 +56,12 @@ const pagePart = (part, directories, files = []) => ({
 
 export const pageRules = [
   {
-    files: ["node/{admin,meet,web}/page/**/*.js", "bench/load/probe/page/*.js"],
+    files: ["node/{admin,meet,web}/page/**/*.js", "bench/load/{probe,report}/page/*.js"],
     ignores: ["node/web/page/client/watchdog.js"],
     plugins: { maille: { rules: { "type-checked": typeChecked, "public-surface": publicSurface } } },
     rules: { "maille/type-checked": "error" },
   },
-  { files: ["node/{admin,meet}/page/**/*.js"], rules: { "maille/public-surface": "error" } },
+  { files: ["node/{admin,meet}/page/**/*.js", "bench/load/report/page/*.js"], rules: { "maille/public-surface": "error" } },
   pagePart("client", ["ui", "media", "state"], ["i18n.js"]),
   pagePart("state", ["ui", "media"]),
   {

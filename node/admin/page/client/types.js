@@ -50,7 +50,7 @@
  * @typedef {{identity: string, name?: string, node: string, region: string}} Participant
  * @typedef {{node: string, refused?: string}} Cost ui/room.js reads more of it
  *
- * @typedef {{time_ms: Int64, duration_ms?: number}} Interval its time is its end
+ * @typedef {import("../../../web/page/state/intervals.js").Interval} Interval
  * @typedef {Partial<Record<"participants" | "rooms" | "bits_in" | "bits_out" | "mean_cpu" | "max_cpu", number>>} ClusterLoad
  * @typedef {Interval & {load?: ClusterLoad, refused_joins?: number, unconnected_joins?: number}} TrendSample
  * @typedef {{samples?: TrendSample[], unreachable?: string[]}} Trends

@@ -1,8 +1,9 @@
 // @ts-check
 // Grades sessions, and groups those of a meeting by participant.
+import { sampleIndexAt, startOf } from "../../../web/page/state/intervals.js";
 import { number } from "./text.js";
 
-/** @import { Grade, Interval, Rating, Sample, Session } from "../client/types.js" */
+/** @import { Grade, Rating, Sample, Session } from "../client/types.js" */
 
 /** @typedef {{identity: string, name: string, sessions: Session[], worst: Session}} Attendee */
 
@@ -79,18 +80,6 @@ export function affectedByCause(attendees) {
   const affected = attendees.filter(({ worst }) => ["POOR", "FAILED"].includes(gradeOf(worst)));
   return groupBy(affected, ({ worst }) => causeText(worst.verdict)).sort(([, a], [, b]) => b.length - a.length);
 }
-
-/**
- * A sample describes the interval that ends at its time.
- * @param {Interval} sample
- */
-export const startOf = (sample) => number(sample.time_ms) - number(sample.duration_ms);
-
-/**
- * @param {Interval[]} samples oldest first
- * @param {number} time in Unix ms
- */
-export const sampleIndexAt = (samples, time) => Math.max(samples.findLastIndex((s) => startOf(s) <= time), 0);
 
 /**
  * Returns the index of the sample that is the evidence for the verdict, or else of the last one.

@@ -1,13 +1,13 @@
 // The operator's console, against a simulated node and without a document.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { linearValues, overTime } from "../../../web/page/ui/chartscales.js";
 import { SessionHistory, setField } from "../state/history.js";
 import { health, links, total } from "../state/mesh.js";
 import { needAttention } from "../state/nodes.js";
 import { Overview, verdictOf } from "../state/overview.js";
 import * as format from "../state/text.js";
 import { crossings, trees } from "../state/travel.js";
-import { stepPath } from "../ui/chart.js";
 import { historyView } from "../ui/history.js";
 import { regionTable } from "../ui/nodes.js";
 import { consolePage } from "../ui/page.js";
@@ -168,7 +168,7 @@ test("a timeline has one row for each participant, the worst first, and names th
 test("a chart draws neither an unknown value as zero, nor a line through a time without samples", () => {
   const samples = [[5, 20], [10, 100], [15], [20, 50], [50, 50]]
     .map(([seconds, rtt]) => ({ time_ms: String(seconds * 1000), duration_ms: 5000, rtt_ms: rtt }));
-  const path = (field) => stepPath(samples, (sample) => sample[field], scaleOf([{ end_ms: "50000" }]), 100);
+  const path = (field) => overTime().path(samples, (sample) => sample[field], scaleOf([{ end_ms: "50000" }]), linearValues(100, 2));
   assert.deepEqual([path("rtt_ms"), path("link_rtt_ms")], ["M0 80H10V0H20M30 50H40M90 50H100", ""]);
 });
 

@@ -1,18 +1,19 @@
 // @ts-check
 // The charts of one session.
+import { cursorImage, cursorSlider, figure } from "../../../web/page/ui/chart.js";
+import { overTime } from "../../../web/page/ui/chartscales.js";
 import { h } from "../../../web/page/ui/elements.js";
 import { box } from "../../../web/page/ui/widgets.js";
 import { causeText } from "../state/sessions.js";
 import { number } from "../state/text.js";
-import { cursorImage, cursorSlider, figure } from "./chart.js";
 import { qualityBlocks, scaleOf, timeAxis } from "./timeline.js";
 import { badge, timeOfDay } from "./widgets.js";
 
 /** @import { Measurement, Sample, Session } from "../client/types.js" */
 
 /**
- * @typedef {import("./chart.js").Series<Sample>} Series
- * @typedef {import("./chart.js").Chart<Sample>} Chart
+ * @typedef {import("../../../web/page/ui/chartscales.js").Series<Sample>} Series
+ * @typedef {import("../../../web/page/ui/chart.js").Chart<Sample>} Chart
  */
 
 /** @type {Record<string, Chart["format"]>} */
@@ -76,8 +77,9 @@ const CHARTS = [{
  */
 export function charts(session, samples, cursor, moveCursor) {
   const scale = scaleOf([session]), sample = samples[cursor], time = timeOfDay(sample.time_ms);
-  const bands = session.timeline?.filter(({ quality }) => quality === "POOR");
-  const plotted = { samples, scale, cursor, moveCursor, bands };
+  const bands = session.timeline?.filter(({ quality }) => quality === "POOR").map((s) => ({ from: s.start_ms, to: s.end_ms }));
+  /** @type {import("../../../web/page/ui/chart.js").Plotted<Sample>} */
+  const plotted = { samples, dimension: overTime(), scale, axis: () => timeAxis(scale, 2), cursor, moveCursor, bands };
   return h("section", { key: "charts" },
     box("toolbar",
       h("h2", { class: "reading" }, `At ${time} `, badge(sample.quality), " ", h("small", {}, causeText(sample))),

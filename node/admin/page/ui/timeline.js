@@ -1,5 +1,7 @@
 // @ts-check
-// A time axis, and the bar that shows a session's quality along it. Positions are percentages, so nothing is measured.
+// A time axis, and the bar that shows a session's quality along it.
+import { axisOf } from "../../../web/page/ui/chart.js";
+import { scaleBetween } from "../../../web/page/ui/chartscales.js";
 import { h } from "../../../web/page/ui/elements.js";
 import { GRADES, causeText } from "../state/sessions.js";
 import { number } from "../state/text.js";
@@ -7,7 +9,7 @@ import { dateTime, timeOfDay } from "./widgets.js";
 
 /** @import { Grade, Int64, Session } from "../client/types.js" */
 
-/** @typedef {{from: number, to: number, x: (ms: Int64) => number}} Scale x maps a time to 0..100 */
+/** @typedef {import("../../../web/page/ui/chartscales.js").Scale} Scale */
 
 const DAY_MS = 86_400_000;
 /** Worse quality is taller, so that it can be read without colour. In percent of the bar's height. */
@@ -26,10 +28,7 @@ const LEGEND = [
  */
 export function scaleOf(sessions) {
   const from = Math.min(...sessions.map((s) => number(s.start_ms)));
-  const to = Math.max(from + 1000, ...sessions.map((s) => number(s.end_ms)));
-  /** @param {Int64} ms */
-  const x = (ms) => Math.round(Math.min(Math.max((number(ms) - from) / (to - from), 0), 1) * 10_000) / 100;
-  return { from, to, x };
+  return scaleBetween(from, Math.max(from + 1000, ...sessions.map((s) => number(s.end_ms))));
 }
 
 /**
@@ -38,10 +37,8 @@ export function scaleOf(sessions) {
  * @param {(ms: Int64) => string} format
  */
 export function timeAxis({ from, to }, intervals, format = to - from > DAY_MS ? dateTime : timeOfDay) {
-  const labels = Array.from({ length: intervals + 1 }, (_, i) => h("text", {
-    x: `${100 * i / intervals}%`, y: 14, class: i === 0 ? "start" : i === intervals ? "end" : "inner",
-  }, format(from + (to - from) * i / intervals)));
-  return h("svg", { class: "axis", role: "img", "aria-label": `${format(from)} to ${format(to)}` }, labels);
+  return axisOf(Array.from({ length: intervals + 1 }, (_, i) =>
+    ({ x: 100 * i / intervals, text: format(from + (to - from) * i / intervals) })));
 }
 
 /**

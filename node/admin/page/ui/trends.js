@@ -1,19 +1,22 @@
 // @ts-check
 // The overview's charts of the last hour.
+import { sampleIndexAt, startOf } from "../../../web/page/state/intervals.js";
+import { cursorSlider, figure } from "../../../web/page/ui/chart.js";
+import { overTime } from "../../../web/page/ui/chartscales.js";
 import { h } from "../../../web/page/ui/elements.js";
 import { box } from "../../../web/page/ui/widgets.js";
-import { sampleIndexAt, startOf } from "../state/sessions.js";
 import { count, number } from "../state/text.js";
-import { cursorSlider, figure } from "./chart.js";
-import { scaleOf } from "./timeline.js";
+import { scaleOf, timeAxis } from "./timeline.js";
 import { timeOfDay } from "./widgets.js";
 
+/** @import { Chart, Plotted } from "../../../web/page/ui/chart.js" */
+/** @import { Series } from "../../../web/page/ui/chartscales.js" */
 /** @import { ClusterLoad, TrendSample } from "../client/types.js" */
 
 /** In ms: the period that a node keeps. */
 const PERIOD = 3_600_000;
 
-/** @type {(field: keyof ClusterLoad, factor?: number) => import("./chart.js").Series<TrendSample>} */
+/** @type {(field: keyof ClusterLoad, factor?: number) => Series<TrendSample>} */
 const ofLoad = (field, factor = 1) => ({ load }) => load && number(load[field]) * factor;
 
 /** @param {number} value */
@@ -27,7 +30,7 @@ const bandwidth = (bits) => (bits < 1e9
 const failedJoins = (samples) =>
   samples.reduce((sum, s) => sum + number(s.refused_joins) + number(s.unconnected_joins), 0);
 
-/** @type {import("./chart.js").Chart<TrendSample>[]} */
+/** @type {Chart<TrendSample>[]} */
 const CHARTS = [
   { title: "Participants", format: grouped, floor: 4, series: { Connected: ofLoad("participants") } },
   { title: "Rooms", format: grouped, floor: 4, series: { Open: ofLoad("rooms") } },
@@ -47,11 +50,12 @@ export function trendSection(overview) {
   const { trends: { samples = [], unreachable = [] } = {}, trendTime = Infinity } = overview.state;
   if (samples.length === 0) return null;
   const last = samples.length - 1, now = number(samples[last].time_ms), cursor = sampleIndexAt(samples, trendTime);
-  /** @type {import("./chart.js").Plotted<TrendSample>} */
+  const scale = scaleOf([{ start_ms: now - PERIOD, end_ms: now }]);
+  /** @type {Plotted<TrendSample>} */
   const plotted = {
-    samples, cursor, scale: scaleOf([{ start_ms: now - PERIOD, end_ms: now }]),
+    samples, cursor, scale, dimension: overTime(),
     moveCursor: (i) => overview.set({ trendTime: i === last ? undefined : startOf(samples[i]) }),
-    formatTime: (ms) => timeOfDay(ms).slice(0, "00:00".length),
+    axis: () => timeAxis(scale, 2, (ms) => timeOfDay(ms).slice(0, "00:00".length)),
   };
   const time = timeOfDay(samples[cursor].time_ms);
   return h("section", {
