@@ -2,8 +2,8 @@ module maille
 
 go 1.27.0
 
-// Earlier releases have CVE-2026-97054.
-toolchain go1.27.4
+// Releases before go1.27.4 have CVE-2026-97054.
+toolchain go1.27.5
 
 // Every second certificate of ffmpeg 8.0 has a negative serial number. Clients are proven by a fingerprint, and nodes by their CA.
 godebug x509negativeserial=1
@@ -15,15 +15,15 @@ require (
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/asticode/go-astits v1.17.0
 	github.com/at-wat/ebml-go v0.19.4
-	github.com/bluenviron/gohlslib/v2 v2.4.3
-	github.com/bluenviron/gortmplib v1.0.1
-	github.com/bluenviron/mediacommon/v2 v2.9.3
+	github.com/bluenviron/gohlslib/v2 v2.4.10
+	github.com/bluenviron/gortmplib v1.0.7
+	github.com/bluenviron/mediacommon/v2 v2.11.0
 	github.com/cockroachdb/datadriven v1.0.3
 	github.com/coder/websocket v1.8.17
 	github.com/coreos/go-oidc/v3 v3.22.0
-	github.com/datarhei/gosrt v0.17.0
+	github.com/datarhei/gosrt v0.19.0
 	github.com/dustin/go-humanize v1.1.0
-	github.com/emiago/sipgo v1.7.6
+	github.com/emiago/sipgo v1.8.1
 	github.com/go-jose/go-jose/v4 v4.1.9
 	github.com/go-text/typesetting v0.3.5
 	github.com/goccy/go-yaml v1.19.2
@@ -37,10 +37,10 @@ require (
 	github.com/hashicorp/memberlist v0.7.0
 	github.com/hashicorp/raft v1.8.0
 	github.com/hashicorp/serf v0.11.0
-	github.com/icholy/digest v1.2.0
+	github.com/icholy/digest v1.2.1
 	github.com/johannesboyne/gofakes3 v1.4.0
 	github.com/klauspost/compress v1.21.1
-	github.com/klauspost/reedsolomon v1.15.0
+	github.com/klauspost/reedsolomon v1.15.1
 	github.com/mattn/go-isatty v0.0.24
 	github.com/mholt/acmez/v3 v3.2.0
 	github.com/minio/minio-go/v7 v7.4.1

@@ -2,6 +2,7 @@ package cast
 
 import (
 	"context"
+	"io"
 
 	"github.com/bluenviron/gortmplib"
 	"github.com/bluenviron/gortmplib/pkg/amf0"
@@ -27,7 +28,7 @@ func openRTMP(ctx context.Context, u address, cfg Config) (sink, error) {
 
 // start sends the track descriptions. The H.264 parameter sets are taken from the first frame.
 func (r *rtmp) start(u unit) error {
-	r.w = &gortmplib.Writer{Conn: metadataConn{r.conn, r.metadata()}}
+	r.w = &gortmplib.Writer{Conn: writerConn{r.conn, r.metadata()}}
 	if r.cfg.Video {
 		if len(u.nalus) < 2 {
 			return publicError("cast: keyframe without parameter sets")
@@ -66,13 +67,18 @@ func (r *rtmp) metadata() amf0.ECMAArray {
 	return out
 }
 
-// metadataConn replaces the onMetaData message of gortmplib.Writer, which names only the codecs.
-type metadataConn struct {
+// writerConn is the connection as gortmplib.Writer sees it.
+type writerConn struct {
 	gortmplib.Conn
 	metadata amf0.ECMAArray
 }
 
-func (c metadataConn) Write(m message.Message) error {
+// Read ends the goroutine with which the Writer drains its connection. It would compete with rtmpConn's own reader,
+// and run outside the fault unit.
+func (writerConn) Read() (message.Message, error) { return nil, io.EOF }
+
+// Write replaces the Writer's onMetaData message, which names only the codecs.
+func (c writerConn) Write(m message.Message) error {
 	if data, ok := m.(*message.DataAMF0); ok {
 		data.Payload = amf0.Data{"@setDataFrame", "onMetaData", c.metadata}
 	}

@@ -26,9 +26,8 @@ const (
 	// maxUnreadable is how many consecutive messages may fail to parse. A broken connection reaches this limit
 	// immediately.
 	maxUnreadable = 8
-	// maxParsedSize limits how much of a server's data is parsed per connection, in bytes. The AMF0 parser recurses once
-	// for every 4 bytes of nested objects, and a stack overflow ends the process. A server sends only acknowledgements
-	// and pings, which take days to add up to this.
+	// maxParsedSize limits how much of a server's data is parsed per connection, in bytes. Parsed AMF0 takes 16
+	// times its size or more. A server sends only acknowledgements and pings, which take days to add up to this.
 	maxParsedSize = 1 << 20
 )
 
@@ -37,7 +36,7 @@ var rejections = []string{"BadName", "BadConnection", "Denied", "Failed", "Inval
 
 // rtmpConn is a connection that publishes a stream (RTMP 1.0, section 7.3.1). It implements gortmplib.Conn. The
 // library's own client is not used because it fails on commands without arguments, which ffmpeg's server sends, and
-// cannot answer pings while it is writing.
+// parses whatever a server sends, without a limit.
 type rtmpConn struct {
 	conn    net.Conn
 	counted *bytecounter.ReadWriter
@@ -60,8 +59,13 @@ func dialRTMP(ctx context.Context, u address, cfg Config) (*rtmpConn, error) {
 	}
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	c := &rtmpConn{conn: conn, counted: bytecounter.NewReadWriter(conn)}
-	c.out = message.NewWriter(c.counted, c.counted.Writer, false)
-	c.in = message.NewReader(io.LimitReader(c.counted, maxParsedSize), c.counted.Reader, func(n uint32) error { return c.Write(&message.Acknowledge{Value: n}) })
+	c.out = &message.Writer{BW: c.counted, BCW: c.counted.Writer}
+	c.out.Initialize()
+	c.in = &message.Reader{
+		BR: io.LimitReader(c.counted, maxParsedSize), BCR: c.counted.Reader,
+		OnAckNeeded: func(n uint32) error { return c.Write(&message.Acknowledge{Value: n}) },
+	}
+	c.in.Initialize()
 	if panicked := cfg.Unit.Do(func() { err = c.publish(u) }); panicked != nil || err != nil {
 		c.close()
 		return nil, cmp.Or(panicked, ctx.Err(), err)

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/bluenviron/gortmplib/pkg/amf0"
 	"github.com/bluenviron/gortmplib/pkg/bytecounter"
@@ -39,7 +40,6 @@ func TestRTMPServer(t *testing.T) {
 				for m, err := server.Read(); err == nil; m, err = server.Read() {
 					if _, ok := m.(*message.UserControlPingResponse); ok {
 						pong <- true
-						return
 					}
 					switch c, ok := m.(*message.CommandAMF0); {
 					case !ok:
@@ -59,6 +59,14 @@ func TestRTMPServer(t *testing.T) {
 				t.Errorf("%s key: the ping was answered: %v; %v", key, answered, err)
 			}
 			if err == nil {
+				r := &rtmp{conn: c}
+				if err := r.start(unit{}); err != nil {
+					t.Fatal(err)
+				}
+				timeout := time.AfterFunc(time.Second, c.close)
+				if _ = r.w.Wait(); !timeout.Stop() {
+					t.Error("the library reads from the connection too")
+				}
 				c.close()
 			} else if text := err.Error(); !strings.Contains(text, "BadName") || strings.Contains(text, key) {
 				t.Errorf("%s key: %v", key, err)

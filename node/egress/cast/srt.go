@@ -34,7 +34,7 @@ func openSRT(ctx context.Context, u address, cfg Config) (sink, error) {
 	if err := options.UnmarshalQuery(u.options.Encode()); err != nil {
 		return nil, publicError("the query of the SRT URL is malformed")
 	}
-	options.ConnectionTimeout = min(options.ConnectionTimeout, openTimeout) // the dial outlives a canceled attempt
+	options.ConnectionTimeout = min(options.ConnectionTimeout, openTimeout)
 	for _, latency := range []*time.Duration{&options.Latency, &options.PeerLatency, &options.ReceiverLatency} {
 		if *latency > maxSRTLatency {
 			*latency /= 1000
@@ -44,7 +44,7 @@ func openSRT(ctx context.Context, u address, cfg Config) (sink, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn, err := srtdial.Dial(ctx, cfg.Unit, net.JoinHostPort(addr.String(), u.Port()), options)
+	conn, err := srtdial.Dial(ctx, net.JoinHostPort(addr.String(), u.Port()), options)
 	if failed, ok := errors.AsType[srtdial.HandshakeError](err); ok {
 		return nil, publicError(failed)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/message"
 	"github.com/bluenviron/gortmplib/pkg/rawmessage"
 	gosrt "github.com/datarhei/gosrt"
+	"github.com/datarhei/gosrt/packet"
 
 	"maille/bench/sim"
 	"maille/node/limits/destination"
@@ -81,7 +82,9 @@ func rejectRTMP(code string) func(net.Conn) {
 	return func(conn net.Conn) {
 		counted := bytecounter.NewReadWriter(conn)
 		_, _, _ = handshake.DoServer(counted, false)
-		_ = message.NewWriter(counted, counted.Writer, false).Write(&message.CommandAMF0{
+		out := &message.Writer{BW: counted, BCW: counted.Writer}
+		out.Initialize()
+		_ = out.Write(&message.CommandAMF0{
 			ChunkStreamID: 3, Name: "_error", CommandID: 1, Arguments: amf0.Data{nil, amf0.Object{{Key: "code", Value: code}}},
 		})
 		_, _ = io.Copy(io.Discard, conn)
@@ -115,7 +118,7 @@ func TestServerTextIsNotEchoed(t *testing.T) {
 	}
 }
 
-// The AMF0 parser recurses without limit, and a stack overflow cannot be recovered from.
+// Parsed AMF0 takes many times its size in memory.
 func TestRTMPResponseIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		client, server := net.Pipe()
@@ -125,7 +128,9 @@ func TestRTMPResponseIsBounded(t *testing.T) {
 			_, _, _ = handshake.DoServer(counted, false)
 			wg.Go(func() { _, _ = io.Copy(io.Discard, server) })
 			nested := bytes.Repeat([]byte{3, 0, 1, 'a'}, 2<<20) // an object whose property "a" is an object, and so on
-			_ = rawmessage.NewWriter(counted, counted.Writer, false).Write(&rawmessage.Message{ChunkStreamID: 3, Type: uint8(message.TypeCommandAMF0), Body: nested})
+			out := &rawmessage.Writer{BW: counted, BCW: counted.Writer}
+			out.Initialize()
+			_ = out.Write(&rawmessage.Message{ChunkStreamID: 3, Type: uint8(message.TypeCommandAMF0), Body: nested})
 			_ = server.Close()
 		})
 		u, _ := parse("rtmp://platform/live/key")
@@ -179,7 +184,7 @@ func TestSRTDialsTheCheckedAddress(t *testing.T) {
 	wg.Go(func() {
 		for r, err := ln.Accept2(); err == nil; r, err = ln.Accept2() {
 			requests.Add(1)
-			r.Reject(gosrt.REJ_PEER)
+			r.Reject(packet.REJ_PEER)
 		}
 	})
 	_, port, _ := net.SplitHostPort(ln.Addr().String())

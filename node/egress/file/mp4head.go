@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/abema/go-mp4"
-	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4/seekablebuffer"
+	"github.com/bluenviron/mediacommon/v2/pkg/seekablebuffer"
 )
 
 // boxes writes nested MP4 boxes. The first error is sticky.

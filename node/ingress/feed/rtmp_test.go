@@ -84,14 +84,15 @@ func stream(c gortmplib.Conn, sps string, from time.Duration) {
 		NumOfSequenceParameterSets: 1, SequenceParameterSets: parameterSet(sps), NumOfPictureParameterSets: 1, PictureParameterSets: parameterSet(pps),
 	}
 	config.SetType(mp4.BoxTypeAvcC())
-	_ = c.Write(&message.Video{ChunkStreamID: 6, DTS: from, Codec: message.CodecH264, Type: message.VideoTypeConfig, AVCConfig: config})
+	_ = c.Write(&message.Video{ChunkStreamID: 6, DTS: from, Codec: message.CodecH264, PacketType: message.VideoPacketTypeConfig, AVCConfig: config})
 	for i := range 50 {
-		at, nal := from+time.Duration(i)*frameTime, []byte{0x41, 0x9a, 1}
+		at, kind, nal := from+time.Duration(i)*frameTime, message.VideoFrameTypeInterFrame, []byte{0x41, 0x9a, 1}
 		if i == 0 {
-			nal = append([]byte{0x65}, bytes.Repeat([]byte{0x88}, 60_000)...)
+			kind, nal = message.VideoFrameTypeKeyFrame, append([]byte{0x65}, bytes.Repeat([]byte{0x88}, 60_000)...)
 		}
 		_ = c.Write(&message.Video{
-			ChunkStreamID: 6, DTS: at, Codec: message.CodecH264, Type: message.VideoTypeAU, IsKeyFrame: i == 0, AU: append([]byte{byte(len(nal) >> 8), byte(len(nal))}, nal...),
+			ChunkStreamID: 6, DTS: at, Codec: message.CodecH264, PacketType: message.VideoPacketTypeAU, FrameType: kind,
+			AU: append([]byte{byte(len(nal) >> 8), byte(len(nal))}, nal...),
 		})
 		for back := 9; back >= 0 && i%10 == 9; back-- {
 			_ = c.Write(&message.AudioExCodedFrames{ChunkStreamID: 4, DTS: at - time.Duration(back)*frameTime, FourCC: message.FourCCOpus, Payload: []byte{0xf8, 0xff, 0xfe}})

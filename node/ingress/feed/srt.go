@@ -14,6 +14,7 @@ import (
 	"time"
 
 	gosrt "github.com/datarhei/gosrt"
+	"github.com/datarhei/gosrt/packet"
 
 	"maille/node/ingress/av"
 	"maille/node/limits/rejection"
@@ -66,7 +67,7 @@ func ListenSRT(env Env, addr string, handle Handler) (*Listener, error) {
 				return
 			case !slots.take(addrPortOf(request.RemoteAddr()).Addr()):
 				env.Refused.Add(rejection.Connection)
-				request.Reject(gosrt.REJX_OVERLOAD)
+				request.Reject(packet.REJX_OVERLOAD)
 			default:
 				l.serve(env, func() { serveSRT(l.ctx, slots, request, handle) })
 			}
@@ -112,7 +113,7 @@ func serveSRT(ctx context.Context, slots *srtSlots, request gosrt.ConnRequest, h
 	offer := &Offer{Remote: addrPortOf(request.RemoteAddr())}
 	settle := sync.OnceFunc(func() { slots.settle(offer.Remote.Addr()) })
 	var conn gosrt.Conn
-	rejection := gosrt.REJX_UNAUTHORIZED
+	rejection := packet.REJX_UNAUTHORIZED
 	defer func() {
 		settle()
 		slots.release()
@@ -132,9 +133,9 @@ func serveSRT(ctx context.Context, slots *srtSlots, request gosrt.ConnRequest, h
 	var publishes bool
 	switch offer.Key, publishes = parseStreamID(request.StreamId()); {
 	case !publishes:
-		rejection = gosrt.REJX_BAD_MODE
+		rejection = packet.REJX_BAD_MODE
 	case request.IsEncrypted(): // an ingress has no passphrase
-		rejection = gosrt.REJ_UNSECURE
+		rejection = packet.REJ_UNSECURE
 	default:
 		handle(ctx, offer)
 	}
@@ -182,7 +183,7 @@ func (s srtSource) read(ctx context.Context, env Env, unit *fault.Unit, emit fun
 	unit.Go(&watching, func() {
 		defer close(chunks)
 		for {
-			packet, err := s.conn.ReadPacket()
+			p, err := s.conn.ReadPacket()
 			if err != nil {
 				if !errors.Is(err, io.EOF) {
 					cancel(redact.ConnectionError(err))
@@ -190,10 +191,10 @@ func (s srtSource) read(ctx context.Context, env Env, unit *fault.Unit, emit fun
 				return
 			}
 			select {
-			case chunks <- bytes.Clone(packet.Data()):
+			case chunks <- bytes.Clone(p.Data()):
 			case <-ctx.Done():
 			}
-			packet.Decommission()
+			p.Decommission()
 		}
 	})
 	return (&liveTS{demuxer: demuxer{unit: unit, log: env.Log, emit: emit}, chunks: chunks}).play(ctx)
@@ -208,7 +209,7 @@ func pullSRT(ctx context.Context, env Env, unit *fault.Unit, u *url.URL, emit fu
 	if err != nil {
 		return redact.ConnectionError(err)
 	}
-	conn, err := srtdial.Dial(ctx, unit, net.JoinHostPort(addr.String(), u.Port()), config)
+	conn, err := srtdial.Dial(ctx, net.JoinHostPort(addr.String(), u.Port()), config)
 	if failed, ok := errors.AsType[srtdial.HandshakeError](err); ok {
 		return failed
 	}

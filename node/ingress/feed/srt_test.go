@@ -66,7 +66,7 @@ func TestSRTLimitsPendingConnections(t *testing.T) {
 	dial := func(id string) string {
 		config := gosrt.DefaultConfig()
 		config.StreamId, config.ConnectionTimeout = id, time.Minute
-		_, err := srtdial.Dial(t.Context(), nil, l.Addr().String(), config)
+		_, err := srtdial.Dial(t.Context(), l.Addr().String(), config)
 		return err.Error()
 	}
 	wrongKey := dial("wrong")

@@ -1,8 +1,7 @@
 // Package rtmp receives audio and video over RTMP, as the server of an encoder or as the client of a server.
 //
 // It uses gortmplib for the handshake, chunks and AMF0, but not its connections. Those allocate 10 MiB at the request
-// of an unauthenticated peer, parse AMF0 of that size recursively, which overflows the stack, and delay the first frame
-// by 2 s.
+// of an unauthenticated peer, parse AMF0 of that size, and delay the first frame by 2 s.
 package rtmp
 
 import (
@@ -79,8 +78,10 @@ func (b *budget) Read(p []byte) (int, error) {
 func newConn(rw io.ReadWriter) *Conn {
 	c := &Conn{budget: budget{rw, maxSetupSize}, chunkSize: 128}
 	c.counted = bytecounter.NewReadWriter(&c.budget)
-	c.out = message.NewWriter(c.counted, c.counted.Writer, false)
-	c.in = rawmessage.NewReader(c.counted, c.counted.Reader, func(n uint32) error { return c.send(&message.Acknowledge{Value: n}) })
+	c.out = &message.Writer{BW: c.counted, BCW: c.counted.Writer}
+	c.out.Initialize()
+	c.in = &rawmessage.Reader{BR: c.counted, BCR: c.counted.Reader, OnAckNeeded: func(n uint32) error { return c.send(&message.Acknowledge{Value: n}) }}
+	c.in.Initialize()
 	return c
 }
 

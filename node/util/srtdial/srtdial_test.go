@@ -13,7 +13,7 @@ import (
 // The library opens its own sockets, so this test cannot run in virtual time. Each connection has a chance to leak.
 func TestNoGoroutineLeaks(t *testing.T) {
 	if testing.Short() {
-		t.Skip("a failed dial takes seconds")
+		t.Skip("opens 300 connections")
 	}
 	defer goleak.VerifyNone(t)
 	server, err := gosrt.Listen("srt", "127.0.0.1:0", gosrt.DefaultConfig())
@@ -31,7 +31,7 @@ func TestNoGoroutineLeaks(t *testing.T) {
 	config := gosrt.DefaultConfig()
 	config.StreamId, config.ConnectionTimeout = "accept", time.Minute
 	for range 200 {
-		c, err := Dial(t.Context(), nil, server.Addr().String(), config)
+		c, err := Dial(t.Context(), server.Addr().String(), config)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -41,7 +41,7 @@ func TestNoGoroutineLeaks(t *testing.T) {
 	config.StreamId, config.ConnectionTimeout = "ignore", time.Nanosecond
 	for range 100 {
 		dials.Go(func() {
-			if _, err := Dial(t.Context(), nil, server.Addr().String(), config); !errors.As(err, new(HandshakeError)) {
+			if _, err := Dial(t.Context(), server.Addr().String(), config); !errors.As(err, new(HandshakeError)) {
 				t.Errorf("got %v", err)
 			}
 		})
