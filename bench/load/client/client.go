@@ -242,7 +242,7 @@ func (c *Client) dial(ctx context.Context, resume bool) error {
 func (c *Client) joinQuery(q url.Values, resume bool) {
 	q.Set("protocol", strconv.Itoa(cmp.Or(c.opts.protocol, 17)))
 	q.Set("sdk", strings.ToLower(c.sdk().String()))
-	q.Set("version", "0.0.1")
+	q.Set("version", c.version())
 	if c.opts.BuiltInPage {
 		q.Set("other_sdks", "maille-page")
 		q.Set("version", "1.1.0")

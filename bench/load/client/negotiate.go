@@ -52,7 +52,7 @@ var gzipWriters = sync.Pool{New: func() any { return gzip.NewWriter(nil) }}
 // set.
 func (c *Client) joinRequest(q url.Values, resume bool) error {
 	req := &livekit.JoinRequest{
-		ClientInfo:         &livekit.ClientInfo{Sdk: c.sdk(), Browser: c.opts.Browser, Version: "0.0.1", Protocol: c.singleProtocol()},
+		ClientInfo:         &livekit.ClientInfo{Sdk: c.sdk(), Browser: c.opts.Browser, Version: c.version(), Protocol: c.singleProtocol()},
 		ConnectionSettings: &livekit.ConnectionSettings{AutoSubscribe: !c.opts.NoAutoSubscribe, AdaptiveStream: c.opts.AdaptiveStream, SubscriberAllowPause: &c.opts.AllowPause},
 	}
 	if c.opts.Trailers {
@@ -147,25 +147,32 @@ func (n *negotiation) offerNumber(restart bool) (number int, err error) {
 	defer n.unlock()
 	n.requested++
 	n.restart = n.restart || restart
-	if n.open && !n.restart {
+	switch pub := n.client.pub; {
+	case n.open && !restart:
 		n.again = true
 		return n.requested, nil
+	case pub.SignalingState() == webrtc.SignalingStateHaveLocalOffer:
+		return n.requested, n.repeatOffer()
 	}
 	return n.requested, n.offerNow()
 }
 
-// offerNow creates and sends an offer. The caller must hold the nego lock. During an ICE restart, the new offer
-// replaces one whose answer was lost when the WebSocket closed.
+// repeatOffer resends an offer that was lost with the WebSocket, or whose answer was. A browser would replace it, but
+// pion cannot roll back, so the ICE restart follows in the next offer. The caller must hold the nego lock.
+func (n *negotiation) repeatOffer() error {
+	pub := n.client.pub
+	n.id++
+	n.again, n.restart = true, pub.RemoteDescription() != nil // without an answer, ICE has not started
+	return n.client.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Offer{
+		Offer: n.offerMessage(*pub.PendingLocalDescription()),
+	}})
+}
+
+// offerNow creates and sends an offer. The caller must hold the nego lock.
 func (n *negotiation) offerNow() error {
 	c := n.client
 	if n.chromium != nil && n.id > 0 && n.requested == n.covers { // only receiving m-lines were added
 		return n.sendOffer(n.chromium.latest)
-	}
-	if c.pub.PendingLocalDescription() != nil && c.pub.RemoteDescription() != nil {
-		back := webrtc.SessionDescription{Type: webrtc.SDPTypeRollback, SDP: c.pub.PendingLocalDescription().SDP}
-		if err := c.pub.SetLocalDescription(back); err != nil {
-			return fmt.Errorf("roll back: %w", err)
-		}
 	}
 	restart := n.restart && c.pub.RemoteDescription() != nil
 	o, err := c.pub.CreateOffer(&webrtc.OfferOptions{ICERestart: restart})

@@ -22,6 +22,15 @@ func (c *Client) sdk() livekit.ClientInfo_SDK {
 	return c.opts.SDK
 }
 
+// version returns the SDK version that the client reports. LiveKit's server sends no ReconnectResponse to livekit-client
+// before 1.6.3, and without one this client would not complete a resume.
+func (c *Client) version() string {
+	if c.sdk() == livekit.ClientInfo_JS {
+		return "2.0.0"
+	}
+	return "0.0.1"
+}
+
 // sid returns the participant sid of the session to resume.
 func (c *Client) sid() string {
 	if c.opts.After != nil {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/coder/websocket"
@@ -72,7 +73,7 @@ func (c *Client) handle(m *livekit.SignalResponse) error {
 				return c.resumeSession()
 			}
 		}
-		if c.opts.Single || c.pub.RemoteDescription() != nil {
+		if c.opts.Single || c.pub.LocalDescription() != nil {
 			return c.nego.offer(true)
 		}
 	case *livekit.SignalResponse_MediaSectionsRequirement:
@@ -155,7 +156,31 @@ func (c *Client) answer(o *livekit.SessionDescription) (err error) {
 	}})
 }
 
+// keepReceivers marks the inactive m-lines of an offer as recvonly, which pion also answers with inactive. pion stops an
+// m-line's receiver on every offer that marks it inactive, but replaces the receiver only the first time. It would
+// therefore drop the track that a server later sends in that m-line.
+func (c *Client) keepReceivers(offer string) string {
+	const inactive, recvonly = "\na=inactive\r", "\na=recvonly\r"
+	if !strings.Contains(offer, inactive) {
+		return offer
+	}
+	known := make(map[string]bool)
+	for _, t := range c.sub.GetTransceivers() {
+		known[t.Mid()] = true
+	}
+	session, sections := splitSDP(offer)
+	for i, s := range sections {
+		if known[midOf(s)] { // for a new recvonly m-line, pion would create a transceiver that never receives
+			sections[i] = strings.Replace(s, inactive, recvonly, 1)
+		}
+	}
+	return session + strings.Join(sections, "")
+}
+
 func (c *Client) applyOffer(offer string) (answer string, _ error) {
+	if c.sdk() != livekit.ClientInfo_GO { // the Go SDK has pion's flaw, and tests rely on it to check the node's workaround
+		offer = c.keepReceivers(offer)
+	}
 	if err := c.sub.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeOffer, SDP: offer}); err != nil {
 		return "", fmt.Errorf("subscriber offer: %w", err)
 	}
