@@ -110,8 +110,6 @@ func (m *meeting) outlastPhases(ctx context.Context) error {
 
 // resume moves a signalling connection to another node, as a change of network does.
 func (m *meeting) resume(ctx context.Context) error {
-	m.negotiating.RLock()
-	defer m.negotiating.RUnlock()
 	if err := m.reconnect(ctx); err != nil {
 		return err
 	}
@@ -123,14 +121,12 @@ func (m *meeting) resume(ctx context.Context) error {
 
 // admit adds n participants concurrently, and waits for their media.
 func (m *meeting) admit(ctx context.Context, n int, listens bool) error {
-	m.negotiating.RLock()
-	defer m.negotiating.RUnlock()
 	var joins errgroup.Group
 	for range n {
 		m.joins++
 		p := &participant{
 			scenario: m.scenario, room: m.room, identity: fmt.Sprintf("guest-%d-%d", m.number, m.joins),
-			listens: listens, random: rand.New(rand.NewPCG(m.random.Uint64(), 0)),
+			listens: listens, single: m.random.IntN(2) == 0, random: rand.New(rand.NewPCG(m.random.Uint64(), 0)),
 		}
 		m.participants = append(m.participants, p)
 		joins.Go(func() error { return p.join(ctx) })

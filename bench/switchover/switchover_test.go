@@ -59,9 +59,8 @@ type scenario struct {
 	phase, nextPhase atomic.Int32
 	slots            chan struct{} // holds one element for each running meeting that is not lasting
 	fail             context.CancelCauseFunc
-	// negotiating is read-locked from a join or resume until its media flows, and locked for the kill. Unlike an SDK, the
-	// client cannot resume in the middle of an SDP exchange.
-	negotiating sync.RWMutex
+	// doomed is the node to kill as soon as it starts an SDP exchange with a participant who has joined.
+	doomed atomic.Pointer[node]
 
 	comparisons, resumedOnLiveKit, rejoinedOnNodes atomic.Int32
 
@@ -99,6 +98,9 @@ func TestSwitchover(t *testing.T) {
 			random := s.newRandom()
 			observer.Go(func() { fail(s.observe(ctx, random)) })
 		case len(phases) - 1:
+			if s.url.killedAt.Load() == nil {
+				t.Fatal("the leader carried no SDP exchange, and was not killed; choose another seed")
+			}
 			killed.start(t)
 			killed.awaitCluster(t)
 			s.url.routeTo(s.nodes)
@@ -106,9 +108,10 @@ func TestSwitchover(t *testing.T) {
 		s.enter(i)
 		for j := range p.rooms {
 			if i == killPhase && j == p.rooms/2 {
-				killed = s.killLeader()
+				killed = s.leader()
+				s.doomed.Store(killed)
 			}
-			s.startMeeting(ctx, j < p.lasting)
+			s.start(ctx, s.randomMeeting(j < p.lasting))
 		}
 		if i == 0 {
 			for _, m := range s.meetings {
@@ -122,14 +125,15 @@ func TestSwitchover(t *testing.T) {
 	s.log("all %d meetings have ended", len(s.meetings))
 	s.checkShares()
 	s.awaitTurnOff(ctx)
-	must(t, context.Cause(ctx))
+	t.Logf("maille cutover status:\n%s", run(t, "cutover", "status", "--admin", s.nodes[0].adminAddr()))
+	s.reuseReleasedNames(ctx, onLiveKit, 100)
+	s.reuseReleasedNames(ctx, onNodes, 0)
 
 	t.Logf("both sides were compared %d times; the kill caused %d retries of %d requests, %d resumes on LiveKit and %d rejoins on the nodes",
 		s.comparisons.Load(), s.url.retries.Load(), s.url.requests.Load(), s.resumedOnLiveKit.Load(), s.rejoinedOnNodes.Load())
 	if s.resumedOnLiveKit.Load() == 0 {
 		t.Error("the killed node carried no session on LiveKit; choose another seed")
 	}
-	t.Logf("maille cutover status:\n%s", run(t, "cutover", "status", "--admin", s.nodes[0].adminAddr()))
 }
 
 func (s *scenario) newRandom() *rand.Rand { return rand.New(rand.NewPCG(s.random.Uint64(), 0)) }
@@ -153,7 +157,7 @@ func (s *scenario) await(ctx context.Context, done <-chan struct{}) {
 func (s *scenario) enter(i int) {
 	s.nextPhase.Store(int32(i))
 	if i > 1 {
-		run(s.t, "cutover", "set", "--share", strconv.Itoa(phases[i].share), "--admin", s.url.pick(s.random).adminAddr())
+		s.setShare(phases[i].share)
 	}
 	// The lasting meetings only end once the phase is stored.
 	if i > 0 && s.summary().CanTurnOff {
@@ -163,39 +167,55 @@ func (s *scenario) enter(i int) {
 	s.log("%s, at a share of %d", phases[i].name, phases[i].share)
 }
 
+func (s *scenario) setShare(share int) {
+	run(s.t, "cutover", "set", "--share", strconv.Itoa(share), "--admin", s.url.pick(s.random).adminAddr())
+}
+
 func (s *scenario) summary() *cutoverpb.Summary {
 	status := new(cutoverpb.Status)
 	must(s.t, protojson.Unmarshal(run(s.t, "cutover", "status", "--json", "--admin", s.url.pick(s.random).adminAddr()), status))
 	return status.Summary
 }
 
-func (s *scenario) killLeader() *node {
+func (s *scenario) leader() *node {
 	name := s.nodes[0].awaitCluster(s.t)
-	i := slices.IndexFunc(s.nodes, func(n *node) bool { return n.name == name })
-	s.negotiating.Lock()
-	defer s.negotiating.Unlock()
-	s.url.killedAt.Store(new(time.Now()))
-	must(s.t, s.nodes[i].cmd.Process.Kill())
-	s.url.routeTo(slices.Delete(slices.Clone(s.nodes), i, i+1))
-	s.log("killed the leader, %s", name)
-	return s.nodes[i]
+	return s.nodes[slices.IndexFunc(s.nodes, func(n *node) bool { return n.name == name })]
 }
 
-// startMeeting waits for a free slot, and runs a meeting in the background.
-func (s *scenario) startMeeting(ctx context.Context, lasting bool) {
+func (s *scenario) kill(n *node) {
+	s.url.killedAt.Store(new(time.Now()))
+	if err := n.cmd.Process.Kill(); err != nil {
+		s.fail(err)
+	}
+	s.url.routeTo(slices.DeleteFunc(slices.Clone(s.nodes), func(other *node) bool { return other == n }))
+}
+
+// newMeeting adds a meeting to the scenario.
+func (s *scenario) newMeeting(room string, lasting bool) *meeting {
 	m := &meeting{
-		scenario: s, number: len(s.meetings), room: fmt.Sprintf("room-%08x", s.random.Uint32()), random: s.newRandom(), lasting: lasting,
+		scenario: s, number: len(s.meetings), room: room, previous: s.latest[room], random: s.newRandom(), lasting: lasting,
 		opened: make(chan struct{}), ended: make(chan struct{}),
 	}
-	if m.number > 0 && !lasting && s.random.IntN(4) == 0 {
+	s.meetings, s.latest[room] = append(s.meetings, m), m
+	return m
+}
+
+// randomMeeting adds a meeting with a new name or an earlier one.
+func (s *scenario) randomMeeting(lasting bool) *meeting {
+	room := fmt.Sprintf("room-%08x", s.random.Uint32())
+	if n := len(s.meetings); n > 0 && !lasting && s.random.IntN(4) == 0 {
 		// Half of the reused names are recent, so that their rooms may still be open.
-		window := []int{2 * concurrentMeetings, m.number}[s.random.IntN(2)]
-		if earlier := s.meetings[m.number-1-s.random.IntN(min(window, m.number))]; !earlier.lasting {
-			m.room, m.previous = earlier.room, s.latest[earlier.room]
+		window := []int{2 * concurrentMeetings, n}[s.random.IntN(2)]
+		if earlier := s.meetings[n-1-s.random.IntN(min(window, n))]; !earlier.lasting {
+			room = earlier.room
 		}
 	}
-	s.meetings, s.latest[m.room] = append(s.meetings, m), m
-	if !lasting {
+	return s.newMeeting(room, lasting)
+}
+
+// start waits for a free slot, and runs a meeting in the background.
+func (s *scenario) start(ctx context.Context, m *meeting) {
+	if !m.lasting {
 		select {
 		case s.slots <- struct{}{}:
 		case <-ctx.Done():
@@ -207,7 +227,7 @@ func (s *scenario) startMeeting(ctx context.Context, lasting bool) {
 		defer close(m.ended)
 		if err := m.run(ctx); err != nil {
 			s.fail(fmt.Errorf("meeting %d in %s: %w", m.number, m.room, err))
-		} else if !lasting {
+		} else if !m.lasting {
 			<-s.slots
 		}
 	}()
@@ -257,4 +277,26 @@ func (s *scenario) awaitTurnOff(ctx context.Context) {
 		s.t.Fatalf("the status says that LiveKit can be turned off, but it has %v", rooms)
 	}
 	s.log("LiveKit can be turned off")
+}
+
+// reuseReleasedNames opens rooms with names that were last on one side, at a share that selects the other. LiveKit can
+// only be turned off once its last name is released, and the rooms of the kill phase closed well before that one.
+func (s *scenario) reuseReleasedNames(ctx context.Context, from side, share int) {
+	s.setShare(share)
+	var reusing []*meeting
+	for _, m := range s.meetings {
+		if m.side == from && m.lastPhase == killPhase && !m.lasting && s.latest[m.room] == m && len(reusing) < concurrentMeetings {
+			reusing = append(reusing, s.newMeeting(m.room, false))
+			s.start(ctx, s.latest[m.room])
+		}
+	}
+	if len(reusing) == 0 {
+		s.t.Fatalf("no name on %s can be reused; choose another seed", from)
+	}
+	for _, m := range reusing {
+		if s.await(ctx, m.ended); m.side == from {
+			s.t.Fatalf("%s is on %s again at a share of %d, although its name should have been released", m.room, from, share)
+		}
+	}
+	s.log("%d released names of rooms on %s have changed sides at a share of %d", len(reusing), from, share)
 }
