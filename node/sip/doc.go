@@ -46,10 +46,9 @@
 // call used no proxy, they go to the server that set up the call. A call that delivers no audio is probed with OPTIONS.
 // Once a call has used RTP events or SIP INFO, its tones no longer count as digits, until its RTP source changes.
 //
-// sipgo provides the parser, the transactions and the connection pool. Its dialog sessions (v1.7.4), on which diago
-// builds, are not used to send requests. They have no target refresh and no failover, build strict routes wrongly, send
-// to unchecked addresses, and route a CANCEL differently from its INVITE. They also give up after ten provisional
-// responses, and miss an answer that crosses a CANCEL.
+// sipgo provides the parser, the transactions and the connection pool. Its dialog sessions (v1.8.1), on which diago
+// builds, are not used to send requests. They have no failover, build strict routes wrongly, and send to unchecked
+// addresses. They also give up after ten provisional responses, and miss an answer that crosses a CANCEL.
 //
 // # Registration
 //

@@ -22,7 +22,8 @@ func capabilities() []sip.Header {
 	}
 }
 
-// tokens returns the comma-separated values of all headers with one of the given names, in lower case.
+// tokens returns the comma-separated values of all headers with one of the given names, in lower case. sipgo also
+// matches the compact forms of names, except "x" (Session-Expires) and "y" (Identity).
 func tokens(m sip.Message, names ...string) (out []string) {
 	for _, name := range names {
 		for _, h := range m.GetHeaders(name) {

@@ -19,6 +19,9 @@ import (
 func init() {
 	sip.SetDefaultLogger(slog.New(slog.DiscardHandler)) // sipgo logs whole messages, including phone numbers
 	sip.UDPMTUSize = 1 << 16                            // respond over UDP to a UDP request, however long the route set is
+	// sipgo never forgets a UDP source address, and at its limit drops requests from new ones until a restart. A trunk whose
+	// source port varies would reach it. filter.go limits the sources instead.
+	sip.ConnectionPoolMaxEntries = 0
 }
 
 // server holds the SIP listeners. It exists only while there is at least one trunk.

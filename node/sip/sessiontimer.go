@@ -61,7 +61,7 @@ func sessionExpires(m sip.Message) (d time.Duration, refresher string) {
 }
 
 func supportsTimer(req *sip.Request) bool {
-	return slices.Contains(tokens(req, "Supported", "k", "Require"), "timer")
+	return slices.Contains(tokens(req, "Supported", "Require"), "timer")
 }
 
 // intervalTooSmall reports whether req must be refused with 422. A sender without session timers would not understand

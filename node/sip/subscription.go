@@ -33,7 +33,7 @@ type notification struct {
 // parseNotification returns false if req belongs to another event package. Some phone systems omit the Event and
 // Subscription-State headers.
 func parseNotification(req *sip.Request) (n notification, ok bool) {
-	if events := tokens(req, "Event", "o"); len(events) > 0 {
+	if events := tokens(req, "Event"); len(events) > 0 {
 		name, parameters := splitHeaderValue(events[0])
 		if name != "refer" {
 			return n, false
