@@ -289,9 +289,9 @@ func (c *Cluster) Metrics(name string) map[string]float64 {
 	c.Nodes[name].Node.Metrics().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	out := make(map[string]float64)
 	for line := range strings.Lines(w.Body.String()) {
-		i := strings.LastIndexByte(line, ' ')
-		if v, err := strconv.ParseFloat(strings.TrimSpace(line[i+1:]), 64); err == nil && line[0] != '#' {
-			out[line[:i]] = v
+		series, value, _ := strings.CutLast(line, " ")
+		if v, err := strconv.ParseFloat(strings.TrimSpace(value), 64); err == nil && line[0] != '#' {
+			out[series] = v
 		}
 	}
 	return out

@@ -44,7 +44,7 @@ func (b epoch) next(now time.Time, interval time.Duration) time.Time {
 func (d *sender) add(s *source, r *rand.Rand) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	s.due = s.room.start.Add(time.Duration(r.Int64N(int64(s.interval))))
+	s.due = s.room.start.Add(r.N(s.interval))
 	d.sources = append(d.sources, s)
 }
 

@@ -233,11 +233,11 @@ func sharedConfig(c config.Config, name, region string, first bool) ([]byte, err
 
 // regionIn derives a region from a node name by removing its numeric suffix.
 func regionIn(name string) string {
-	i := strings.LastIndexByte(name, '-')
-	if i <= 0 || strings.Trim(name[i+1:], "0123456789") != "" {
+	region, suffix, _ := strings.CutLast(name, "-")
+	if region == "" || strings.Trim(suffix, "0123456789") != "" {
 		return name
 	}
-	return name[:i]
+	return region
 }
 
 // needsForwarding reports whether the nodes of a mesh probably cannot reach addr, because addr is private and the nodes

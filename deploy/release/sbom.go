@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"time"
+	"uuid"
 )
 
 // object is a JSON object. encoding/json sorts its keys, so the output is reproducible.
@@ -34,7 +35,7 @@ func (r release) sbom(p platform, binary file, components []component) (file, er
 // serialNumber derives a UUID of version 8 (RFC 9562, section 5.8) from a digest. A random one would not be reproducible.
 func serialNumber(d [sha256.Size]byte) string {
 	d[6], d[8] = d[6]&0x0f|0x80, d[8]&0x3f|0x80
-	return fmt.Sprintf("urn:uuid:%x-%x-%x-%x-%x", d[:4], d[4:6], d[6:8], d[8:10], d[10:16])
+	return "urn:uuid:" + uuid.UUID(d[:16]).String()
 }
 
 func (c component) cycloneDX() object {

@@ -153,9 +153,6 @@ func checkICEURL(s string) error {
 
 // cutPort splits host:port. An IPv6 host is in brackets.
 func cutPort(addr string) (host, port string, ok bool) {
-	i := strings.LastIndexByte(addr, ':')
-	if i < 0 || strings.HasSuffix(addr, "]") {
-		return "", "", false
-	}
-	return addr[:i], addr[i+1:], true
+	host, port, ok = strings.CutLast(addr, ":")
+	return host, port, ok && !strings.HasSuffix(port, "]")
 }

@@ -28,7 +28,7 @@ func makeStalls(rng *rand.Rand, from int64, minLen, maxLen, interval time.Durati
 		long := maxLen
 		start := at
 		if random {
-			long = minLen + time.Duration(rng.Int64N(int64(maxLen-minLen)+1))
+			long = minLen + rng.N(maxLen-minLen+1)
 			start += rng.Int64N(int64(interval-long) + 1)
 		}
 		start -= start % tickNS

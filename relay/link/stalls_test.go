@@ -36,7 +36,7 @@ func (v *viewing) publish(origin *track.Track, rng *rand.Rand, frames int, frame
 	for i := range noise {
 		noise[i] = byte(rng.Uint32())
 	}
-	time.Sleep(time.Duration(rng.Int64N(int64(frameInterval))))
+	time.Sleep(rng.N(frameInterval))
 	seq := uint16(1<<16 - 100)
 	for frame := range frames {
 		size := int(frameSize * (.6 + .8*rng.Float64()))

@@ -51,7 +51,7 @@ func (s *Script) drawTurns(r *rand.Rand, first, period, fixed time.Duration) tim
 	}
 	for n, at := 0, first; at < period && len(regions) > 0; n++ {
 		members := regions[n%len(regions)]
-		length := minTurn + time.Duration(r.Int64N(int64(maxTurn-minTurn)))
+		length := minTurn + r.N(maxTurn-minTurn)
 		turns.add(at, turn{speaker: members[n/len(regions)%len(members)], length: length})
 		at += length + time.Duration(r.ExpFloat64()*float64(meanPause))
 	}

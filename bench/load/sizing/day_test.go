@@ -45,7 +45,7 @@ func workingDay(seed uint64, users int) (day []scheduled) {
 		start := time.Duration(16+draw(r, starts))*30*time.Minute - zones[frenchRegions[from[0]].Name]*time.Hour
 		m := scheduled{from: from, end: start + minutes[draw(r, lengths)]*time.Minute}
 		for range from {
-			m.joins = append(m.joins, start-early+time.Duration(r.Int64N(int64(joinWindow))))
+			m.joins = append(m.joins, start-early+r.N(joinWindow))
 		}
 		slices.Sort(m.joins)
 		joined += len(from)
