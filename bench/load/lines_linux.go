@@ -112,7 +112,7 @@ func (r *run) runProbe(b *probe.Browser, room *room, name string, line access.Li
 	if o.URL, err = gateway.Through(server); err != nil {
 		return out, err
 	}
-	if o.Token, err = plan.Key.token(room.name, name); err != nil {
+	if o.Token, err = plan.Key.Token(room.name, name); err != nil {
 		return out, err
 	}
 	layout := script.Layout(plan.Layout)

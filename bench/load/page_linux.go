@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"maille/bench/load/client"
-	"maille/node/auth"
 	"maille/proto/livekit"
 )
 
@@ -117,7 +116,7 @@ func nameOf(p *livekit.ParticipantInfo) string {
 func (p *participant) newToken(ctx context.Context) (string, error) {
 	plan := &p.run.plan
 	if plan.Link == "" {
-		return plan.Key.token(p.room.name, p.identity)
+		return plan.Key.Token(p.room.name, p.identity)
 	}
 	p.stage.Store(&stageAsking)
 	for {
@@ -129,9 +128,4 @@ func (p *participant) newToken(ctx context.Context) (string, error) {
 			return "", errors.New("still in the waiting room")
 		}
 	}
-}
-
-func (k Key) token(room, identity string) (string, error) {
-	claims := &auth.Claims{Identity: identity, Name: identity, Video: &auth.Grants{RoomJoin: true, Room: room}}
-	return auth.Mint(k.ID, k.Secret, claims, auth.DefaultTTL)
 }

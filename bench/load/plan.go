@@ -15,6 +15,7 @@ import (
 	"maille/bench/load/clip"
 	"maille/bench/load/result"
 	"maille/bench/load/script"
+	"maille/node/auth"
 )
 
 // Plan describes the work of one load generator process. It is sent to the process as JSON.
@@ -121,6 +122,13 @@ type Hooks struct {
 type Key struct {
 	ID     string `json:"id"`
 	Secret string `json:"secret"`
+}
+
+// Token returns a participant's access token. Its roomCreate grant lets the join create the room on a server with
+// room.auto_create: false, in maille as in LiveKit.
+func (k Key) Token(room, identity string) (string, error) {
+	grants := &auth.Grants{RoomJoin: true, RoomCreate: true, Room: room}
+	return auth.Mint(k.ID, k.Secret, &auth.Claims{Identity: identity, Name: identity, Video: grants}, auth.DefaultTTL)
 }
 
 // Group is a set of participants in one region.

@@ -21,6 +21,7 @@ func TestBenchCapacity(t *testing.T) {
 	all := newServers(t, 1)
 	node := all.add("paris")
 	node.environ = []string{"MAILLE_KEYS=" + processKey + ": " + processSecret, "MAILLE_ADVERTISE=127.0.0.1"}
+	node.environ = append(node.environ, "MAILLE_ROOM_AUTO_CREATE=false") // the load generator must create its rooms
 	all.run(node, "serve")
 	all.await(node, "a cluster", func(*adminpb.StatusResponse) bool { return true })
 

@@ -217,7 +217,12 @@ func runScenario(cmd *cobra.Command, s *loadtest.Scenario, to []loadtest.Target,
 	if out != "" {
 		o.Logs = out + "/logs"
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "%s: %d participants in %d regions, for %v\n", s.Name, s.People(), len(s.Regions), s.WarmUp()+s.Duration)
+	where := ""
+	if len(s.Regions) > 1 {
+		where = fmt.Sprintf(" in %d regions", len(s.Regions))
+	}
+	fmt.Fprintf(cmd.OutOrStdout(), "%s: %d participants%s, who join for %v and are then measured for %v\n",
+		s.Name, s.People(), where, s.WarmUp(), s.Duration)
 	if have := runtime.NumCPU(); len(to) == 0 && s.Cores > have {
 		fmt.Fprintf(cmd.OutOrStdout(), "machine  %d cores, but this scenario needs about %d; use --fit to reduce the number of participants\n", have, s.Cores)
 	}
@@ -307,11 +312,15 @@ func reportResult(cmd *cobra.Command, s *loadtest.Scenario, r *result.Result, ou
 		fmt.Fprintf(w, "%s  %s: %s\n", map[bool]string{true: "met    ", false: "MISSED "}[c.Met], c.Goal, c.Measured)
 		missed = missed || !c.Met
 	}
+	outcome, exit := "passed", error(nil)
 	switch {
+	case missed && len(r.Tainted) > 0:
+		outcome, exit = "goals missed, tainted", exitGoalsMissed
 	case missed:
-		return exitGoalsMissed
+		outcome, exit = "goals missed, not tainted", exitGoalsMissed
 	case !v.Passed:
-		return exitTainted
+		outcome, exit = "goals met, tainted", exitTainted
 	}
-	return nil
+	fmt.Fprintf(w, "\noutcome  %s\n", outcome)
+	return exit
 }

@@ -23,7 +23,7 @@ func TestTaintedRunPrintsResults(t *testing.T) {
 	if err := reportResult(cmd, new(loadtest.Scenario), r, ""); !errors.Is(err, exitTainted) {
 		t.Errorf("exit code %v, want %d", err, exitTainted)
 	}
-	for _, want := range []string{`join +80 ms`, `joined +2 of 3`, `TAINTED +the machine was full`} {
+	for _, want := range []string{`join +80 ms`, `joined +2 of 3`, `TAINTED +the machine was full`, `outcome +goals met, tainted\n$`} {
 		if !regexp.MustCompile(want).MatchString(out.String()) {
 			t.Errorf("no %q in:\n%s", want, out.String())
 		}

@@ -56,7 +56,7 @@ func printMarkdown(w io.Writer, all []*result.Result) {
 		join, delay, gap := times["join"], times["e2e"], times["gap"]
 		fmt.Fprintf(w, "| %s | %d of %d | %s / %s | %s / %s | %.2f %%, %.2f %% | %s / %s / %s | %s | %.2f %% |\n", name, r.People.Joined, r.People.Planned,
 			rounded(join.At(50)), rounded(join.At(95)), rounded(delay.At(50)), rounded(delay.At(99)), 100*r.Sound.Loss(), 100*r.Video.Loss(),
-			rounded(gap.At(50)), rounded(gap.At(95)), rounded(gap.Max()), cores(r), 100*r.Events.FrozenShare())
+			rounded(gap.At(50)), rounded(gap.At(95)), rounded(gap.Max()), coresCell(r), 100*r.Events.FrozenShare())
 	}
 }
 
@@ -88,7 +88,7 @@ func printResult(w io.Writer, r *result.Result) error {
 	fmt.Fprintf(w, "lost     audio %s, video %s\n", r.LossText(result.Audio), r.LossText(result.Video))
 	fmt.Fprintf(w, "freezes  %d, %s in total (%.2f%% of the viewing time); %d keyframe requests\n",
 		r.Events.Freezes, rounded(r.Events.Frozen), 100*r.Events.FrozenShare(), r.Events.PLI)
-	fmt.Fprintf(w, "cores    %s (nodes, participants, other processes)\n", cores(r))
+	fmt.Fprintf(w, "cores    %s\n", coresLine(r))
 	return err
 }
 
@@ -100,21 +100,58 @@ func rounded(d time.Duration) string {
 	return fmt.Sprintf("%.1f s", d.Seconds())
 }
 
-// cores formats the average number of cores used by the nodes, the participants and other processes.
-func cores(r *result.Result) string {
-	shares, all := r.Shares(), 0
-	for _, m := range r.Machines {
-		all += m.Cores
-	}
+// coreUsage is the average number of cores in use after the ramp.
+type coreUsage struct {
+	servers, participants, others float64
+	available                     int // on the load generator's machines
+}
+
+func coresOf(r *result.Result) (u coreUsage, ok bool) {
+	shares := r.Shares()
 	if shares == nil {
+		return u, false
+	}
+	var all time.Duration
+	for _, m := range r.Machines {
+		u.available, all = u.available+m.Cores, all+m.All
+	}
+	cores := func(cpu time.Duration) float64 { return float64(u.available) * cpu.Seconds() / all.Seconds() }
+	for _, s := range r.Servers { // the shares leave out remote ones
+		u.servers += cores(s.CPU)
+	}
+	for _, s := range shares {
+		switch s.Who {
+		case "participants":
+			u.participants = cores(s.Time)
+		case "other processes", "servers and other processes":
+			u.others = cores(s.Time)
+		}
+	}
+	return u, true
+}
+
+// coresCell formats the CPU usage for printMarkdown.
+func coresCell(r *result.Result) string {
+	u, ok := coresOf(r)
+	switch {
+	case !ok:
+		return "unknown"
+	case len(r.Servers) == 0:
+		return fmt.Sprintf("-, %.2f, %.2f (including the nodes) of %d", u.participants, u.others, u.available)
+	}
+	return fmt.Sprintf("%.2f, %.2f, %.2f of %d", u.servers, u.participants, u.others, u.available)
+}
+
+// coresLine formats the CPU usage for printResult.
+func coresLine(r *result.Result) string {
+	u, ok := coresOf(r)
+	if !ok {
 		return "unknown"
 	}
-	of := make(map[string]float64)
-	for _, s := range shares {
-		of[s.Who] = s.Part * float64(all)
+	servers := "unknown without --metrics"
+	if len(r.Servers) > 0 {
+		servers = fmt.Sprintf("%.2f", u.servers)
 	}
-	if len(r.Servers) == 0 {
-		return fmt.Sprintf("-, %.2f, %.2f (including the nodes) of %d", of["participants"], of["servers and other processes"], all)
-	}
-	return fmt.Sprintf("%.2f, %.2f, %.2f of %d", of["servers"], of["participants"], of["other processes"], all)
+	return fmt.Sprintf("servers %s, participants %.2f, other processes %.2f; the load generator has %d",
+		servers, u.participants, u.others, u.available)
 }

@@ -23,3 +23,19 @@ func TestTablesShowFrozenVideo(t *testing.T) {
 		}
 	}
 }
+
+// A server on another machine takes no CPU time from the load generator's.
+func TestRemoteServerCores(t *testing.T) {
+	r := &result.Result{
+		People:   result.People{Planned: 100, Joined: 100},
+		Machines: []result.Machine{{Cores: 2, All: 20 * time.Second, Idle: time.Second, Generator: 9 * time.Second}},
+		Servers:  []result.Server{{CPU: 60 * time.Second, Remote: true}},
+	}
+	if got, want := coresLine(r), "servers 6.00, participants 0.90, other processes 1.00; the load generator has 2"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+	got := strings.Join(r.Verdict(nil).Findings, " ")
+	if want := "The simulated participants used 45% of the CPU, and other processes 50%."; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -13,7 +14,6 @@ import (
 
 	"maille/bench/load"
 	"maille/bench/load/result"
-	"maille/node/auth"
 )
 
 // targetTimeout limits the request that checks whether a server accepts participants.
@@ -23,8 +23,7 @@ const targetTimeout = 10 * time.Second
 type Target struct {
 	URL string
 	Key load.Key
-	// Metrics is the host and port of the server's metrics endpoint, or "". If it is set, the server is assumed to run
-	// on this machine.
+	// Metrics is the host and port of the server's metrics endpoint, or "".
 	Metrics string
 }
 
@@ -38,6 +37,24 @@ func (t Target) read(ctx context.Context) (reading, error) {
 		return v, fmt.Errorf("--metrics of %s: %w", t.URL, err)
 	}
 	return v, nil
+}
+
+// local reports whether the server has an address of this machine. The metrics address cannot tell, because it is often
+// the local end of an SSH tunnel.
+func (t Target) local(ctx context.Context) bool {
+	u, err := url.Parse(t.URL)
+	if err != nil {
+		return false
+	}
+	// After an error the list is empty, and the server counts as remote.
+	ips, _ := net.DefaultResolver.LookupIP(ctx, "ip", u.Hostname())
+	own, _ := net.InterfaceAddrs()
+	return slices.ContainsFunc(ips, func(ip net.IP) bool {
+		return ip.IsLoopback() || slices.ContainsFunc(own, func(a net.Addr) bool {
+			n, ok := a.(*net.IPNet)
+			return ok && n.IP.Equal(ip)
+		})
+	})
 }
 
 // checkTargets checks that the servers accept participants and that their metrics can be read.
@@ -55,6 +72,10 @@ func checkTargets(ctx context.Context, targets []Target, room string, needsKey b
 
 // readTargets records the resource usage of the servers between start and end.
 func (r *run) readTargets(ctx context.Context, start, end time.Time) {
+	remote := make([]bool, len(r.o.Targets))
+	for i, t := range r.o.Targets {
+		remote[i] = t.Metrics != "" && (len(r.o.Agents) > 0 || !t.local(ctx))
+	}
 	var before []reading
 	for _, at := range []time.Time{start, end} {
 		select {
@@ -70,6 +91,7 @@ func (r *run) readTargets(ctx context.Context, start, end time.Time) {
 			} else if at.Equal(end) && t.Metrics != "" {
 				r.costs = append(r.costs, result.Server{
 					Name: t.URL, CPU: now.cpu - before[i].cpu, Memory: now.memory, Packets: now.packets - before[i].packets,
+					Remote: remote[i],
 				})
 			}
 			r.mu.Unlock()
@@ -81,6 +103,10 @@ func (r *run) readTargets(ctx context.Context, start, end time.Time) {
 // ParseTarget parses a server URL, which may include an API key: ws://key:secret@host:port.
 func ParseTarget(text string, defaultKey load.Key) (Target, error) {
 	u, err := url.Parse(text)
+	if strings.Contains(text, "@") && (err != nil || u.User == nil) { // the error must not repeat the secret
+		return Target{}, errors.New("invalid server URL; use one such as ws://KEY:SECRET@127.0.0.1:7880, " +
+			"and percent-encode characters such as / in the secret, or pass it with --api-secret")
+	}
 	if err != nil || u.Host == "" || !slices.Contains([]string{"ws", "wss", "http", "https"}, u.Scheme) {
 		return Target{}, fmt.Errorf("invalid server URL %q; use a URL such as ws://127.0.0.1:7880", text)
 	}
@@ -97,7 +123,7 @@ func ParseTarget(text string, defaultKey load.Key) (Target, error) {
 
 // Reachable checks that the server responds and accepts a token signed with the key for a room.
 func (t Target) Reachable(ctx context.Context, room string) error {
-	token, err := auth.Mint(t.Key.ID, t.Key.Secret, &auth.Claims{Identity: "bench", Video: &auth.Grants{RoomJoin: true, Room: room}}, auth.DefaultTTL)
+	token, err := t.Key.Token(room, "bench")
 	if err != nil {
 		return err
 	}
@@ -109,6 +135,9 @@ func (t Target) Reachable(ctx context.Context, room string) error {
 	}
 	req.Header.Set("Authorization", "Bearer "+token)
 	res, err := http.DefaultClient.Do(req)
+	if errors.Is(err, http.ErrSchemeMismatch) {
+		return fmt.Errorf("the server at %s does not use TLS on that port; use ws:// instead of wss://", t.URL)
+	}
 	if err != nil {
 		if inner, ok := errors.AsType[*url.Error](err); ok {
 			err = inner.Err

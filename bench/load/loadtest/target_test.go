@@ -35,6 +35,15 @@ func TestTargets(t *testing.T) {
 	}
 }
 
+func TestInvalidTargetHidesSecret(t *testing.T) {
+	for _, text := range []string{"ws://key:hunter/2@h:1", "ws://key:1/hunter@h", "key:hunter@h"} {
+		_, err := ParseTarget(text, load.Key{})
+		if err == nil || strings.Contains(err.Error(), "hunter") || !strings.Contains(err.Error(), "--api-secret") {
+			t.Errorf("%s: %v", text, err)
+		}
+	}
+}
+
 // The error for an unusable server says what to change.
 func TestUnusableTargets(t *testing.T) {
 	status := http.StatusOK
@@ -60,6 +69,10 @@ func TestUnusableTargets(t *testing.T) {
 			t.Errorf("%d: %v, want %q", code, err, want)
 		}
 	}
+	secure := Target{URL: strings.Replace(target.URL, "ws", "wss", 1), Key: target.Key}
+	if err := secure.Reachable(t.Context(), "tax-load"); err == nil || !strings.Contains(err.Error(), "use ws://") {
+		t.Errorf("without TLS: %v", err)
+	}
 	server.Close()
 	if err := target.Reachable(t.Context(), "tax-load"); err == nil || !strings.Contains(err.Error(), "cannot reach the server at ws://127.0.0.1") {
 		t.Errorf("closed: %v", err)
@@ -74,13 +87,17 @@ func TestTargetResourceUsage(t *testing.T) {
 		fmt.Fprintf(w, "process_cpu_seconds_total %d\nprocess_resident_memory_bytes %d\n", 10*requests*requests, 1000*requests)
 	}))
 	defer server.Close()
-	r := &run{o: Options{Targets: []Target{{URL: "ws://a"}, {URL: "ws://b", Metrics: server.Listener.Addr().String()}}}}
+	r := &run{o: Options{Targets: []Target{{URL: "ws://a"}, {URL: "ws://127.0.0.1", Metrics: server.Listener.Addr().String()}}}}
 	r.readTargets(t.Context(), time.Now(), time.Now())
-	if want := (result.Server{Name: "ws://b", CPU: 30 * time.Second, Memory: 2000}); len(r.costs) != 1 || r.costs[0] != want || r.notes != nil {
+	if want := (result.Server{Name: "ws://127.0.0.1", CPU: 30 * time.Second, Memory: 2000}); len(r.costs) != 1 || r.costs[0] != want || r.notes != nil {
 		t.Errorf("%+v %q, want %+v", r.costs, r.notes, want)
 	}
+	r.o.Targets[1].URL = "ws://203.0.113.1" // never dialled: its metrics come through a tunnel
+	if r.readTargets(t.Context(), time.Now(), time.Now()); len(r.costs) != 2 || !r.costs[1].Remote {
+		t.Errorf("%+v, want a remote server", r.costs)
+	}
 	server.Close()
-	if _, err := r.o.Targets[1].read(t.Context()); err == nil || !strings.Contains(err.Error(), "--metrics of ws://b") {
+	if _, err := r.o.Targets[1].read(t.Context()); err == nil || !strings.Contains(err.Error(), "--metrics of ws://203.0.113.1") {
 		t.Error(err)
 	}
 }

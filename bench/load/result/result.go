@@ -153,6 +153,8 @@ type Server struct {
 	Memory int64         `json:"memory"` // resident, bytes
 	// Packets counts RTP packets sent to participants.
 	Packets int64 `json:"packets"`
+	// Remote is set if the server's CPU time is not part of that of Result.Machines.
+	Remote bool `json:"remote,omitempty"`
 }
 
 // Link is the traffic in one direction between two regions. The load generator sets only Minimum, and the process that

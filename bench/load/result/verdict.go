@@ -66,14 +66,21 @@ type Share struct {
 	Part float64
 }
 
-// Shares breaks down the CPU time after the ramp by consumer.
+// hasLocalServers reports whether the CPU time of Machines includes that of a measured server.
+func (r *Result) hasLocalServers() bool {
+	return slices.ContainsFunc(r.Servers, func(s Server) bool { return !s.Remote })
+}
+
+// Shares breaks down the CPU time of the load generator's machines after the ramp by consumer.
 func (r *Result) Shares() []Share {
 	var all, idle, stolen, generator, servers time.Duration
 	for _, m := range r.Machines {
 		all, idle, stolen, generator = all+m.All, idle+m.Idle, stolen+m.Stolen, generator+m.Generator
 	}
 	for _, s := range r.Servers {
-		servers += s.CPU
+		if !s.Remote {
+			servers += s.CPU
+		}
 	}
 	if all <= 0 {
 		return nil
@@ -151,9 +158,9 @@ func (r *Result) cpuFindings() (out []string) {
 	}
 	generator, servers, others, idle := shares[0], shares[1], shares[2], shares[4]
 	full := 1-idle.Part > saturatedLoad
-	if len(r.Servers) == 0 {
+	if !r.hasLocalServers() {
 		if full {
-			out = append(out, fmt.Sprintf("The simulated participants used %.0f%% of the CPU, and servers and other processes %.0f%%.", 100*generator.Part, 100*others.Part))
+			out = append(out, fmt.Sprintf("The simulated participants used %.0f%% of the CPU, and %s %.0f%%.", 100*generator.Part, others.Who, 100*others.Part))
 		}
 		return out
 	}
@@ -172,7 +179,8 @@ func (r *Result) cpuFindings() (out []string) {
 		out = append(out, fmt.Sprintf("Other processes used %.0f%% of the CPU. Stop them and repeat the run.", 100*others.Part))
 	}
 	if generator.Part > maxGeneratorShare*own {
-		out = append(out, fmt.Sprintf("The simulated participants used %.0f%% of the run's CPU time, more than the target of one third.", 100*generator.Part/own))
+		out = append(out, fmt.Sprintf("The simulated participants used %.0f%% of the run's CPU time. "+
+			"To find the servers' limit, generate the load on another machine.", 100*generator.Part/own))
 	}
 	return out
 }
