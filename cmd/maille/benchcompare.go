@@ -57,9 +57,17 @@ func printRatios(w io.Writer, a, b string, both [2][]*result.Result) error {
 			if len(both[0]) > 1 {
 				spread = fmt.Sprintf("%.2f-%.2f", r.Low, r.High)
 			}
-			row(r.Name, fmt.Sprintf("%.4g", r.A), fmt.Sprintf("%.4g", r.B), fmt.Sprintf("%.2f", r.Ratio), spread)
+			row(r.Name, significant(r.A), significant(r.B), fmt.Sprintf("%.2f", r.Ratio), spread)
 		}
 	})
+}
+
+// significant formats a figure with at least four significant digits, and large ones without an exponent.
+func significant(v float64) string {
+	if v >= 1000 {
+		return fmt.Sprintf("%.0f", v)
+	}
+	return fmt.Sprintf("%.4g", v)
 }
 
 func benchVersusCommand() *cobra.Command {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"maille/bench/load/result"
 )
@@ -15,7 +16,8 @@ type Ratio struct {
 	// A and B are the medians for each server, in milliseconds if Name ends in _ms.
 	A float64 `json:"a"`
 	B float64 `json:"b"`
-	// Ratio is the median of B/A over all pairs of runs. Low and High are its minimum and maximum.
+	// Ratio is the median of B/A over all pairs of runs. Low and High are its minimum and maximum. The ratio
+	// of a pair is +Inf if only B lost packets.
 	Ratio float64 `json:"ratio"`
 	Low   float64 `json:"low"`
 	High  float64 `json:"high"`
@@ -59,7 +61,7 @@ var compared = []struct {
 
 // Compare compares runs of two servers under the same load. Runs with the same index are paired, which reduces the
 // effect of machine performance drifting over time. With a single pair, Low and High are equal. Metrics that were not
-// measured on both sides are omitted.
+// measured on both sides are omitted, and so is a loss that is zero in every run.
 func Compare(a, b []*result.Result) ([]Ratio, error) {
 	if len(a) == 0 || len(a) != len(b) {
 		return nil, fmt.Errorf("compare: cannot pair %d runs with %d; both sides need the same number of runs, at least one", len(a), len(b))
@@ -77,16 +79,22 @@ func Compare(a, b []*result.Result) ([]Ratio, error) {
 		for i := range left {
 			x, y := c.of(left[i]), c.of(right[i])
 			as, bs = append(as, x), append(bs, y)
-			if x > 0 && y > 0 {
+			switch isLoss := strings.HasSuffix(c.name, "_loss"); { // for other metrics, 0 means not measured
+			case isLoss && x == y:
+				ratios = append(ratios, 1)
+			case isLoss, x > 0 && y > 0:
 				ratios = append(ratios, y/x)
 			}
 		}
-		if len(ratios) > 0 {
+		if len(ratios) > 0 && max(slices.Max(as), slices.Max(bs)) > 0 {
 			out = append(out, Ratio{c.name, median(as), median(bs), median(ratios), slices.Min(ratios), slices.Max(ratios)})
 		}
 	}
 	return out, nil
 }
 
-// median returns the median of values. For an even count it returns the lower of the two middle values.
-func median(values []float64) float64 { return slices.Sorted(slices.Values(values))[(len(values)-1)/2] }
+// median returns the median of values. For an even count it returns the mean of the two middle values.
+func median(values []float64) float64 {
+	sorted := slices.Sorted(slices.Values(values))
+	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
+}

@@ -175,7 +175,7 @@ func TestComparePairsRuns(t *testing.T) {
 		t.Fatal(err)
 	}
 	i := slices.IndexFunc(ratios, func(r Ratio) bool { return r.Name == "added_p50_ms" })
-	if r := ratios[i]; math.Abs(r.Low-2) > .01 || math.Abs(r.High-3) > .01 || math.Abs(r.Ratio-2) > .01 {
+	if r := ratios[i]; math.Abs(r.Low-2) > .01 || math.Abs(r.High-3) > .01 || math.Abs(r.Ratio-2.5) > .01 {
 		t.Errorf("%+v, want 2 to 3", r)
 	}
 	other := sample(1)
