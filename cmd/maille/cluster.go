@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 
 	"maille/mesh/filesystem"
@@ -160,12 +161,22 @@ func snapshotSaveCommand() *cobra.Command {
 			if err := filesystem.WriteFile(args[0], s.Encode(), 0o600); err != nil {
 				return fmt.Errorf("%w; specify a file in a writable directory with enough free space", err)
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "saved %d rooms in %s; restore with:  maille cluster snapshot restore -c node.yaml %s\n", s.NumRooms(), args[0], args[0])
+			fmt.Fprintf(cmd.OutOrStdout(), "saved %s in %s; restore with:  maille cluster snapshot restore -c %s %s\n",
+				describeSnapshot(s), args[0], installedConfig, args[0])
 			return nil
 		},
 	}
 	cmd.Flags().StringVar(&addr, "admin", defaultAdmin, "admin address of any running node")
 	return cmd
+}
+
+// describeSnapshot counts meetings as well as rooms, because a meeting server usually has no open room during its backup.
+func describeSnapshot(s *state.State) string {
+	rooms := english.Plural(s.NumRooms(), "open room", "")
+	if meetings := meet.RevivedBy(s, time.Now()).Invitations; meetings > 0 {
+		return english.Plural(meetings, "meeting", "") + " and " + rooms
+	}
+	return rooms
 }
 
 // fetchState downloads a snapshot, and writes a warning if it may be incomplete.
@@ -233,8 +244,8 @@ This node's previous store is kept in the "damaged" subdirectory of its data_dir
 			}
 			out := cmd.OutOrStdout()
 			if !o.yes {
-				fmt.Fprintf(out, "%s contains %d rooms. To replace the store of %s in %s, run:\n  maille cluster snapshot restore%s %s --yes\n",
-					args[0], s.NumRooms(), cfg.Name, cfg.DataDir, configArg(o.file), args[0]+revoke.String())
+				fmt.Fprintf(out, "%s contains %s. To replace the store of %s in %s, run:\n  maille cluster snapshot restore%s %s --yes\n",
+					args[0], describeSnapshot(s), cfg.Name, cfg.DataDir, configArg(o.file), args[0]+revoke.String())
 				revoke.warn(out, s, "would make", "add")
 				return nil
 			}
@@ -252,7 +263,7 @@ This node's previous store is kept in the "damaged" subdirectory of its data_dir
 			if err := consensus.Restore(cfg.Name, cfg.DataDir, restored, time.Now()); err != nil {
 				return explainStore(err, cfg, o.file)
 			}
-			fmt.Fprintf(out, "%s is now the only voter, with %d rooms.\n", cfg.Name, s.NumRooms())
+			fmt.Fprintf(out, "%s is now the only voter, with %s.\n", cfg.Name, describeSnapshot(s))
 			revoke.warn(out, s, "has made", "restore again before you start the node, with")
 			fmt.Fprint(out, restartHint(o.file))
 			return nil

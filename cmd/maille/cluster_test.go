@@ -7,8 +7,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"maille/placement/state"
+	meetpb "maille/proto/meet"
 	meshpb "maille/proto/mesh"
 )
 
@@ -24,6 +28,18 @@ func savedState(t *testing.T) (dir, conf, saved string) {
 		}
 	}
 	return dir, conf, saved
+}
+
+func TestSnapshotDescriptionCountsMeetings(t *testing.T) {
+	expires := time.Now().Add(time.Hour)
+	shard, err := proto.Marshal(&meetpb.Shard{Meetings: []*meetpb.Meeting{{ExpiresS: expires.Unix()}, {ExpiresS: expires.Unix()}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := state.New().WithEntries([]*meshpb.Entry{{Key: "meet/shard/52", Value: shard, ExpiresMs: expires.UnixMilli()}})
+	if got := describeSnapshot(s); got != "2 meetings and 0 open rooms" {
+		t.Error(got)
+	}
 }
 
 // The output of every command, including errors, suggests the next command to run.
@@ -97,7 +113,7 @@ func TestTwoOfThreeDisksLost(t *testing.T) {
 	survivor := all[2]
 	poll(t, "the room", func() bool { return len(rooms(survivor)) == 1 })
 	saved := filepath.Join(t.TempDir(), "saved")
-	if out := output(t, "cluster", "snapshot", "save", "--admin", survivor.admin, saved); !strings.Contains(out, "saved 1 rooms") {
+	if out := output(t, "cluster", "snapshot", "save", "--admin", survivor.admin, saved); !strings.Contains(out, "saved 1 open room in") {
 		t.Error(out)
 	}
 	if out, err := maille(ctx, "cluster", "recover", "--yes", "-c", survivor.file).CombinedOutput(); err == nil || !strings.Contains(string(out), "stop it first") {
