@@ -102,13 +102,16 @@ func (e *examination) publicHost() (host, port string) {
 }
 
 func (e *examination) ports(ctx context.Context) {
-	var clients, nodes []string
+	var clients, trunks, nodes []string
 	before := len(e.findings)
 	for _, l := range e.cfg.Listeners() {
 		name := strconv.Itoa(l.Port) + "/" + l.Network
-		if l.ForNodes {
+		switch {
+		case l.ForNodes:
 			nodes = append(nodes, name)
-		} else if l.Key != "ports.signal" || e.cfg.HTTPS.Domain == "" {
+		case strings.HasPrefix(l.Key, "sip."):
+			trunks = append(trunks, name)
+		case l.Key != "ports.signal" || e.cfg.HTTPS.Domain == "":
 			clients = append(clients, name)
 		}
 		e.port(ctx, l, name)
@@ -119,7 +122,11 @@ func (e *examination) ports(ctx context.Context) {
 	} else if healthy {
 		e.report(OK, "", "the node is not running, and its ports are free")
 	}
-	e.report(OK, "", "firewalls cannot be checked from here: clients need %s, and other nodes %s", strings.Join(clients, " "), strings.Join(nodes, " "))
+	needs := "clients need " + strings.Join(clients, " ")
+	if len(trunks) > 0 {
+		needs += ", SIP trunks " + strings.Join(trunks, " ") + " " + e.cfg.SIP.MediaPorts + "/udp"
+	}
+	e.report(OK, "", "firewalls cannot be checked from here: %s, and other nodes %s", needs, strings.Join(nodes, " "))
 	for _, seed := range e.cfg.Seeds {
 		e.seed(ctx, seed)
 	}

@@ -26,3 +26,17 @@ func TestClosedSIPPorts(t *testing.T) {
 		})
 	}
 }
+
+// A firewall that admits only the SIP port lets calls connect without audio.
+func TestFirewallAdviceIncludesSIPMediaPorts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		f.cfg.SIP.Port, f.cfg.SIP.MediaPorts = 5060, "10000-20000"
+		e := &examination{Machine: f.Machine, cfg: f.cfg}
+		e.ports(t.Context())
+		const want = ", SIP trunks 5060/tcp 5060/udp 10000-20000/udp, and other nodes"
+		if !slices.ContainsFunc(e.findings, func(f Finding) bool { return strings.Contains(f.Text, want) }) {
+			t.Errorf("no finding contains %q: %v", want, e.findings)
+		}
+	})
+}
