@@ -105,9 +105,9 @@ for at in "${names[@]}"; do
 	until ssh "root@$at" systemctl is-system-running --wait 2>/dev/null | grep -E 'running|degraded'; do sleep 0.2; done
 done
 
-block() { # block TITLE [LANGUAGE]: the first commands below it
+block() { # block TITLE [LANGUAGE]: the first commands below it, without apt-get update, because the machines reach no archive
 	awk -v title="$1" -v begin='```'"${2:-sh}" 'code && /^```$/ { exit } code; index($0, title) { found = 1 } found && $0 == begin { code = 1 }' "${pages[@]}" |
-		sed "s/_amd64/_$arch/g" | grep . || { echo "no page has commands for $1" >&2; exit 1; }
+		sed "s/_amd64/_$arch/g; s/apt-get update && //" | grep . || { echo "no page has commands for $1" >&2; exit 1; }
 }
 obey() { # obey COMMAND: types it, and as long as it fails, first what its message says
 	local advice='' last
