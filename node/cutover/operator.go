@@ -104,7 +104,7 @@ func (s *Service) summarize(inv *inventory) *cutoverpb.Summary {
 	waitFor(inv.recordings, "recording", " to end")
 	waitFor(inv.ingresses, "ingress", " to be deleted")
 	waitFor(inv.rules, "dispatch rule", " to be deleted")
-	waitFor(inv.trunks, "SIP trunk", " to be moved")
+	waitFor(inv.trunks, "SIP trunk", " to be moved and then deleted")
 	waitFor(assigned, "room name", " to be released")
 	out.CanTurnOff = len(out.WaitingFor) == 0
 	return out
@@ -122,9 +122,8 @@ func (s *Service) Status(ctx context.Context) *cutoverpb.Status {
 		out.Warnings = append(out.Warnings, "LiveKit does not answer: "+err.Error())
 	}
 	for _, r := range reports {
-		if !r.GetCurrent() && !errors.Is(r.err, cluster.ErrAbsent) {
-			out.Warnings = append(out.Warnings, r.node+" is down or has no leader, so the names of earlier rooms on maille are not released; "+
-				"if it is gone for good:  maille node remove "+r.node)
+		if warning := r.releaseWarning(); warning != "" {
+			out.Warnings = append(out.Warnings, warning)
 		}
 		if r.err == nil {
 			addTraffic(out.Maille, r.Maille)
@@ -133,6 +132,19 @@ func (s *Service) Status(ctx context.Context) *cutoverpb.Status {
 		}
 	}
 	return out
+}
+
+// releaseWarning says why a node delays the release of room names, or returns "". It never advises removing a node that has
+// answered, because that node may still serve rooms.
+func (r nodeReport) releaseWarning() string {
+	const effect = ", so the names of earlier rooms on maille are not released; "
+	switch {
+	case r.GetCurrent() || errors.Is(r.err, cluster.ErrAbsent):
+		return ""
+	case r.err == nil:
+		return r.node + " has just started or has no leader" + effect + "if this lasts, see:  maille status"
+	}
+	return r.node + " does not answer" + effect + "if it is gone for good:  maille node remove " + r.node
 }
 
 func addTraffic(sum, t *cutoverpb.Traffic) {
