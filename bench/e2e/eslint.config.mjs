@@ -25,20 +25,13 @@ const exempt = {
     "congested-link.mjs", "drain.mjs", "full-resolution.mjs", "live-stream.mjs", "newcomer-latency.mjs", "reverse-proxies.mjs",
   ],
   "bench/e2e/lib": [
-    "act.mjs", "baresip.mjs", "browser.mjs", "check.mjs", "cluster.mjs", "namespace.mjs", "people.mjs", "program.mjs",
-    "served.mjs", "sipp.mjs", "site.mjs", "token.mjs", "waveform.mjs",
+    "act.mjs", "baresip.mjs", "browser.mjs", "check.mjs", "namespace.mjs", "people.mjs", "program.mjs",
+    "sipp.mjs", "site.mjs", "token.mjs", "waveform.mjs",
   ],
   "bench/e2e/page": ["client.mjs", "drawn.mjs", "http.mjs", "media.mjs", "meet.jsx"],
   "bench/e2e/sdk": ["calls.mjs"],
   ...exemptPages,
 };
-
-/** Scripts in bench/e2e that start nodes without network/deployment.mjs. Do not add to this list. */
-const ownLauncher = [
-  "acts/*/{hls-failover,https-acme,rtmp-srt-ingress,whip-interop,sip-kamailio}.mjs",
-  "acts/*/{old-client,screens,service-failover,room-settings,subtitles,turn-proxy}.mjs",
-  "large/meeting.mjs", "scaling/*.mjs", "test/standing.test.mjs", "verdicts/stage.mjs", "weak/nodes.mjs",
-];
 
 export default [
   {
@@ -64,11 +57,10 @@ export default [
   },
   {
     files: ["bench/e2e/**/*.mjs"],
-    ignores: ["network/deployment.mjs", ...ownLauncher].map((name) => `bench/e2e/${name}`),
+    ignores: ["bench/e2e/lib/deployment.mjs", "bench/e2e/weak/server.mjs"], // the latter starts livekit-server
     rules: {
-      "no-restricted-syntax": ["error", {
-        selector: "NewExpression[callee.name=/^(Cluster|Served|Datacentre)$/]",
-        message: "Start nodes with Deployment.start, from network/deployment.mjs.",
+      "no-restricted-imports": ["error", {
+        patterns: [{ group: ["**/nodeprocess.mjs"], message: "Start nodes with Deployment.start, from lib/deployment.mjs." }],
       }],
     },
   },

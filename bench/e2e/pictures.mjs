@@ -4,9 +4,9 @@ import { execFile } from "node:child_process";
 import path from "node:path";
 import { promisify } from "node:util";
 import { open } from "./lib/browser.mjs";
+import { openOffice } from "./lib/meetingservice.mjs";
 import { speakingMicrophone, startModels } from "./lib/models.mjs";
 import { drawn } from "./page/drawn.mjs";
-import { openOffice } from "./lib/meetingservice.mjs";
 
 const VIEWPORT = { width: 1220, height: 780 }; // a narrower page hides the labels of its buttons
 const LOOKS = [
@@ -62,7 +62,7 @@ async function hold(ctx, language) {
   ctx.undo.push(models.close);
   const { deployment, meeting, guestURL } = await openOffice(ctx, {
     chromiumFlags: [await speakingMicrophone(ctx.out)],
-    async settings(network) {
+    async settings({ network }) {
       const url = `http://${network.sites.paris.ipv4}:${await network.serve("paris", Number(new URL(models.url).port))}/v1`;
       return { meetings: { enabled: true, dial_in_number: "+33 1 99 00 12 34" }, transcribe: { url, minutes: { url } } };
     },

@@ -10,18 +10,19 @@
 // lib/timings.mjs, and checks their measurements against its limits. Acts marked
 // as benchmarks run only then, and some others watch for longer.
 // --group runs the acts in acts/NAME, and fails if a case is skipped.
-import { access, writeFile } from "node:fs/promises";
+import { access, readFile, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { asked, play } from "./lib/act.mjs";
 import { launch } from "./lib/browser.mjs";
-import { Failure, within } from "./lib/check.mjs";
-import { Cluster } from "./lib/cluster.mjs";
+import { Failure, unwind, within } from "./lib/check.mjs";
+import { Deployment } from "./lib/deployment.mjs";
 import { actsOf } from "./lib/groups.mjs";
 import { standing } from "./lib/standing.mjs";
 import { runSuite } from "./lib/suite.mjs";
 import { checkTimings } from "./lib/timings.mjs";
 
 const TOTAL_S = 3300;
+const LOG_TAIL_LINES = 30;
 
 const options = {
   group: { type: "string" },
@@ -30,7 +31,10 @@ const options = {
   keep: { type: "boolean", default: false },
 };
 
-let ctx, opt, report, cluster;
+let ctx, opt, report;
+/** The process of the shared maille dev, and the steps that end it. */
+let dev;
+const devUndo = [];
 let stopping = false;
 
 async function main() {
@@ -51,44 +55,46 @@ async function main() {
 }
 
 async function playOnDev(acts) {
-  if (!(await report.run("maille dev is ready", 45, async () => report.figure("maille dev ready after", `${await cluster.start(40)} ms`)))) return;
+  if (!(await report.run("maille dev is ready", 45, async () => {
+    const started = Date.now();
+    dev = (await Deployment.start({ ...ctx, room: "dev", undo: devUndo }, { dev: ["--loudest", "0"] })).child("paris");
+    report.figure("maille dev ready after", `${Date.now() - started} ms`);
+  }))) return;
   for (const act of acts) {
     await play(ctx, act, opt.only, () => {
-      if (cluster.exited) throw new Failure(`maille dev ended in the middle: ${JSON.stringify(cluster.exited)}`);
+      if (dev.exited) throw new Failure(`maille dev ended in the middle: ${JSON.stringify(dev.exited)}`);
     });
   }
   if (!opt.keep) await ended();
 }
 
 async function ended() {
-  await report.run("maille dev ends cleanly on SIGTERM", 15, async () => {
-    const how = await cluster.stop();
-    if (how.code !== 0) throw new Failure(`maille dev ended with ${JSON.stringify(how)}`);
-  }, () => standing.collect());
+  await report.run("maille dev ends cleanly on SIGTERM", 15, () => unwind(devUndo), () => standing.collect());
 }
 
 async function close() {
   if (stopping) return;
   stopping = true;
   await within("Chromium closes", 10, ctx.browser?.close()).catch(() => ctx.browser?.process?.()?.kill("SIGKILL"));
-  if (cluster.child && !cluster.exited) await ended();
+  if (devUndo.length > 0 && !dev?.exited) await ended();
 }
 
-function summary(fatal) {
+async function summary(fatal) {
   const { failed, skipped, unsteady } = report;
   const seconds = Math.round((Date.now() - report.started) / 1000);
   console.log(`\n${report.results.filter((r) => !r.error && !r.skipped).length} ok, ${failed.length} failed, ${unsteady.length} unsteady, ${skipped.length} skipped, ${seconds} s`);
   for (const r of skipped) console.log(`  skipped: ${r.name}: ${r.skipped}`);
   for (const r of unsteady) console.log(`  UNSTEADY, failed on a starved machine and passed in the replay: ${r.name}`);
   if (fatal) console.log(`\n${fatal instanceof Failure ? fatal.message : fatal.stack}`);
-  if (fatal || failed.length) console.log(`\n--- last lines of maille dev (all: ${cluster.logFile})\n${cluster.tail(30)}`);
+  const logFile = path.join(ctx.out, "dev/maille-dev.log");
+  const log = (fatal || failed.length) && await readFile(logFile, "utf8").catch(() => "");
+  if (log) console.log(`\n--- last lines of maille dev (all: ${logFile})\n${log.trimEnd().split("\n").slice(-LOG_TAIL_LINES).join("\n")}`);
   const { results, figures, numbers } = report;
   return writeFile(path.join(ctx.out, "report.json"), JSON.stringify({ results, figures, numbers }, null, 2));
 }
 
 async function run(context, flags) {
-  cluster = new Cluster(context.binary, path.join(context.out, "maille.log"));
-  ctx = Object.assign(context, { cluster, keep: flags.keep, timings: flags.timings, guests: [], browser: null });
+  ctx = Object.assign(context, { keep: flags.keep, timings: flags.timings, guests: [], browser: null });
   opt = flags;
   report = ctx.report;
   // The last resort: whatever hangs, nothing is left behind.

@@ -3,8 +3,8 @@ import { writeFile } from "node:fs/promises";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "../lib/check.mjs";
+import { all } from "../lib/deployment.mjs";
 import { token } from "../lib/token.mjs";
-import { all } from "../network/deployment.mjs";
 import { actions } from "./actions.mjs";
 import { faults } from "./faults.mjs";
 import { rosterEntry } from "./page/roster.mjs";
@@ -50,7 +50,7 @@ export class Burst {
   async join(identity) {
     const user = this.rig.users[identity];
     const { region, entry, ...options } = this.schedule.users[identity];
-    const credential = token(this.main, identity, { nbf: Math.floor(Date.now() / 1000), attributes: { role: "admin" } }, this.rig.served.key);
+    const credential = token(this.main, identity, { nbf: Math.floor(Date.now() / 1000), attributes: { role: "admin" } }, this.rig.deployment.key);
     user.frontend.entry = entry;
     const page = `${identity}${++this.#pages}`;
     await all([user.reload(), user.start("join", { ...options, page, identity, token: credential, url: `${user.url}?region=${region}` })]);

@@ -18,11 +18,11 @@ const ofProcess = (name, run) => async (burst, step) => {
   await recorded(burst, step, { name, node: step.node }, () => run(rig, step)).finally(() => rig.faulty.delete(step.node));
 };
 
-const restartAfter = (signal) => async ({ served }, { node, duration }) => {
-  served.child(node).kill(signal);
-  await Promise.all([served.child(node).ended, sleep(duration)]);
-  await served.crash(node); // forgets the process
-  served.spawn(node);
+const restartAfter = (signal) => async ({ deployment }, { node, duration }) => {
+  deployment.child(node).kill(signal);
+  await Promise.all([deployment.child(node).ended, sleep(duration)]);
+  await deployment.crash(node); // forgets the process
+  deployment.spawn(node);
 };
 
 /** The nodes' drain_s is too short to move everyone. */
@@ -45,13 +45,13 @@ export const faults = {
   stop: ofProcess("stopping", restartAfter("SIGTERM")),
   restart: ofProcess("stopping", drainAndRestart),
   upgrade: ofProcess("stopping", (rig, step) => {
-    rig.served.binary = rig.binary;
+    rig.deployment.binary = rig.binary;
     return drainAndRestart(rig, step);
   }),
-  freeze: ofProcess("unreachable", async ({ served }, { node, duration }) => {
-    served.child(node).kill("SIGSTOP");
+  freeze: ofProcess("unreachable", async ({ deployment }, { node, duration }) => {
+    deployment.child(node).kill("SIGSTOP");
     await sleep(duration);
-    served.child(node).kill("SIGCONT");
+    deployment.child(node).kill("SIGCONT");
   }),
   drain: ofProcess("harmless", async (rig, { node, duration }) => {
     // Both commands can fail without a quorum.

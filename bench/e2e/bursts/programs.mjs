@@ -60,7 +60,7 @@ export class Programs {
       frontend.entry = entry;
       if (identity === AGENT) continue;
       const join = { ...options, room, identity, url: `${url}?region=${region}`,
-        token: token(room, identity, {}, rig.served.key) };
+        token: token(room, identity, {}, rig.deployment.key) };
       this.#clients.push(startPython(rig, `${this.schedule.seed}-${identity}`, "client.py", JSON.stringify(join)));
     }
     await until("a Python client has joined", 10, () => this.events.length > 0);

@@ -6,13 +6,13 @@ import { createServer } from "node:http";
 import path from "node:path";
 import { json } from "node:stream/consumers";
 import { promisify } from "node:util";
+import { Balancer, Frontend } from "../lib/balancer.mjs";
 import { open } from "../lib/browser.mjs";
 import { until } from "../lib/check.mjs";
-import { cli } from "../lib/cluster.mjs";
+import { cli } from "../lib/cli.mjs";
+import { Deployment } from "../lib/deployment.mjs";
 import { file } from "../lib/site.mjs";
 import { token } from "../lib/token.mjs";
-import { Deployment } from "../network/deployment.mjs";
-import { Balancer, Frontend } from "./balancer.mjs";
 import { startPython } from "./programs.mjs";
 import { AGENT, IDENTITIES, PROGRAMS, REGIONS } from "./schedule.mjs";
 import { User } from "./user.mjs";
@@ -45,15 +45,14 @@ export class Rig extends EventEmitter {
     await run("go", ["build", "-o", this.checker, "."], { cwd: file("../robustness/checkhistory") });
     const receiver = createServer((request, response) => this.#receiveWebhook(request).then(() => response.end(), () => response.destroy()));
     await once(receiver.listen(0, "127.0.0.1").unref(), "listening");
-    const settings = async (network, region) => ({
+    const settings = async ({ network, region }) => ({
       webhook: { urls: [`http://127.0.0.1:${await network.serve(region, receiver.address().port)}/`] },
       capacity: { overload: "serve" },
       room: { loudest: 0 },
       drain_s: 2,
     });
     const deployment = await Deployment.start({ ...ctx, binary: firstBinary }, { regions: REGIONS, pathOf, settings });
-    const { network, served } = deployment;
-    Object.assign(this, { network, served, balancer: new Balancer(REGIONS.map((region) => served.nodes[region])) });
+    Object.assign(this, { network: deployment.network, deployment, balancer: new Balancer(REGIONS.map((region) => deployment.nodes[region])) });
     ctx.undo.push(() => this.balancer.close());
     for (const identity of IDENTITIES) {
       const { page } = await open(await deployment.chromium(), identity, deployment.testPage, deployment.out, { watch: false });
@@ -73,7 +72,7 @@ export class Rig extends EventEmitter {
   async startWorker(name) {
     this.#worker?.kill("SIGKILL");
     await this.#worker?.ended;
-    const { key } = this.served;
+    const { key } = this.deployment;
     const env = { LIVEKIT_URL: this.programs[AGENT].url, LIVEKIT_API_KEY: key.name, LIVEKIT_API_SECRET: key.secret };
     const worker = this.#worker = startPython(this, name, "worker.py", "start", env);
     await until("the agent worker has registered", 20,
@@ -112,10 +111,10 @@ export class Rig extends EventEmitter {
    */
   async api(node, method, request) {
     const grants = { roomAdmin: true, roomCreate: true, roomList: true, destinationRoom: request.destination_room };
-    const credential = token(request.room, "backend", { grants, sip: { admin: true } }, this.served.key);
+    const credential = token(request.room, "backend", { grants, sip: { admin: true } }, this.deployment.key);
     const service =
       method.includes("SIP") ? "SIP" : method.includes("Dispatch") ? "AgentDispatchService" : "RoomService";
-    const response = await fetch(`${this.served.nodes[node].http}/twirp/livekit.${service}/${method}`, {
+    const response = await fetch(`${this.deployment.nodes[node].http}/twirp/livekit.${service}/${method}`, {
       method: "POST",
       headers: { "content-type": "application/json", authorization: `Bearer ${credential}` },
       body: JSON.stringify(request),
@@ -130,7 +129,7 @@ export class Rig extends EventEmitter {
    * @returns {Promise<void>}
    */
   async healthy() {
-    await this.served.ready(REGIONS, 10);
+    await this.deployment.ready(REGIONS, 10);
     await until("the cluster tolerates a failure", 10, async () => {
       const status = await this.cli(REGIONS[0], "status");
       return status.includes("restart: safe") || status;

@@ -7,7 +7,7 @@ export class User {
 
   /**
    * @param {import("playwright-core").Page} page
-   * @param {import("./balancer.mjs").Frontend} frontend
+   * @param {import("../lib/balancer.mjs").Frontend} frontend
    * @param {string} url of the frontend
    * @param {(event: object) => void} record receives the page's events with each call of ask or reload
    */

@@ -3,7 +3,7 @@
 import { execFileSync } from "node:child_process";
 import { playOnce } from "../lib/act.mjs";
 import { assert, until } from "../lib/check.mjs";
-import { all, Deployment } from "../network/deployment.mjs";
+import { all, Deployment } from "../lib/deployment.mjs";
 
 const CLIENTS = [["chromium", "1pc"], ["chromium", "2pc"], ["chromium", "page"], ["firefox", "1pc"], ["firefox", "page"]];
 // The test client has a shorter timeout.

@@ -1,9 +1,9 @@
 // Measures the time and the requests from a cold cache to the lobby, in Chromium on an emulated link.
 import { execFileSync } from "node:child_process";
 import { assert } from "../lib/check.mjs";
+import { Deployment } from "../lib/deployment.mjs";
+import { startHTTPProxy } from "../lib/httpproxy.mjs";
 import { need } from "../lib/program.mjs";
-import { startBalancer } from "../network/balancer.mjs";
-import { Deployment } from "../network/deployment.mjs";
 import { median } from "../weak/figures.mjs";
 
 const LINK = { rtt: 100, rate: 4e6 };
@@ -26,8 +26,8 @@ async function start(ctx) {
     "-subj", "/CN=maille", "-keyout", "-"], { stdio: "pipe" });
   ctx.origins = { "HTTP/1.1": {}, "HTTP/2": {} };
   for (const release of RELEASES) {
-    const { network, served: { nodes: { [release]: node } } } = deployment;
-    const proxy = await startBalancer(ctx, () => node.http, { key: pem, cert: pem });
+    const { network, nodes: { [release]: node } } = deployment;
+    const proxy = await startHTTPProxy(ctx, () => node.http, { key: pem, cert: pem });
     ctx.origins["HTTP/1.1"][release] = node.page;
     ctx.origins["HTTP/2"][release] = `https://${network.sites[release].ipv4}:${await network.serve(release, proxy)}`;
   }

@@ -5,10 +5,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { median } from "../../../node/web/page/client/regions.js";
 import { open } from "../lib/browser.mjs";
 import { assert, Hopeless, until } from "../lib/check.mjs";
+import { Deployment } from "../lib/deployment.mjs";
 import { start } from "../lib/program.mjs";
 import { file } from "../lib/site.mjs";
 import { token } from "../lib/token.mjs";
-import { Deployment } from "../network/deployment.mjs";
 
 /** The releases take turns in each round. */
 const RELEASES = ["older", "current"], ROUNDS = 2;
@@ -38,7 +38,7 @@ async function startMeeting(ctx) {
   const deployment = ctx.deployment = await Deployment.start(ctx, {
     regions: RELEASES, binaries: { older: ctx.older }, clientSites: ["chromium"], pathOf: () => ({ rtt: 2 }),
   });
-  const { network, served: { nodes, key } } = deployment;
+  const { network, nodes, key } = deployment;
   // In the node's own site, their traffic bypasses the network emulator.
   const [program, ...args] = network.sites.current.command(ctx.binary, "bench", "run", file("frontend/crowd.yaml"),
     "--room", ctx.room, "--target", nodes.current.ws, "--api-key", key.name, "--api-secret", key.secret);
@@ -131,7 +131,7 @@ async function measureClicks(page) {
 
 /** Joins with the page of a release. The camera is off, because encoding would starve the page on two cores. */
 async function join(ctx, release) {
-  const { deployment } = ctx, { nodes, key } = deployment.served;
+  const { deployment } = ctx, { nodes, key } = deployment;
   const hash = new URLSearchParams({ name: "viewer", region: "current", token: token(ctx.room, "viewer", {}, key) });
   const view = await open(await deployment.chromium(), release, `${nodes[release].page}/r/${ctx.room}#${hash}`,
     deployment.out, { watch: false, viewport: VIEWPORT });

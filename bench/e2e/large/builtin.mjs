@@ -27,7 +27,7 @@ const SCREENS = {
 };
 
 /** Fills the meeting with bots that take turns to speak. They listen, but watch no video, which leaves the CPU to Chromium. */
-async function addAudience(ctx, served, mutes) {
+async function addAudience(ctx, deployment, mutes) {
   const count = PARTICIPANTS - [VIEWER, CHAIR].length;
   const regions = REGIONS.map((name, i) => {
     const people = Math.floor((count + i) / REGIONS.length);
@@ -37,11 +37,11 @@ async function addAudience(ctx, served, mutes) {
   await writeFile(scenario, JSON.stringify({
     ramp: "10s", duration: "10m", layout: "audio", built_in_page: true, codec: "vp9", frame_rate: 20, regions,
   }));
-  await addBots(ctx, served, "bots", count, [scenario]);
+  await addBots(ctx, deployment, "bots", count, [scenario]);
 }
 
 /** Starts a second browser for the speakers, outside the slow uplink. They join the regions in turn. */
-async function openSpeakers(ctx, served, mutes) {
+async function openSpeakers(ctx, deployment, mutes) {
   const web = await site({ "/": file("large/page/speakers.html"), "/speakers.mjs": file("large/page/speakers.mjs") });
   const executable = path.join(ctx.out, "outside.sh");
   await writeFile(executable, `#!/bin/sh\nexec ${CHROMIUM} "$@"\n`, { mode: 0o755 });
@@ -51,8 +51,8 @@ async function openSpeakers(ctx, served, mutes) {
   let turn = 0;
   return {
     join: (identity) => page.evaluate((o) => globalThis.speakers.join(o), {
-      url: served.nodes[REGIONS[++turn % REGIONS.length]].ws,
-      token: token(ROOM, identity, {}, served.key),
+      url: deployment.nodes[REGIONS[++turn % REGIONS.length]].ws,
+      token: token(ROOM, identity, {}, deployment.key),
       mutes,
       watches: VIEWER, // without a subscriber, the page would send no video
     }),
@@ -86,8 +86,8 @@ async function perceive({ identity, timeoutMs, mutes, join }) {
 }
 
 /** Joins with one screen size. Returns the checks as [met, text]. */
-async function visit({ ctx, browser, served, speakers, mutes }, screen) {
-  const url = `${served.nodes.paris.http}/r/${ROOM}#name=${VIEWER}&region=paris&token=${token(ROOM, VIEWER, {}, served.key)}`;
+async function visit({ ctx, browser, deployment, speakers, mutes }, screen) {
+  const url = `${deployment.nodes.paris.http}/r/${ROOM}#name=${VIEWER}&region=paris&token=${token(ROOM, VIEWER, {}, deployment.key)}`;
   const { page, close } = await open(browser, screen, url, ctx.out, { watch: false, ...SCREENS[screen] });
   await page.evaluate(installClient);
   await page.evaluate(() => { globalThis.audioContext = new AudioContext(); });
@@ -127,13 +127,13 @@ export default {
   async run(ctx, options) {
     const mutes = !options["open-microphones"];
     ctx.room = ROOM;
-    const { ns, served } = await deploy(ctx, ctx.binary);
+    const { ns, deployment } = await deploy(ctx);
     await limitUplink(ns, options.uplink);
     const [browser, speakers] = await Promise.all([
-      launchInside(ctx, ns, served.nodes.paris.http), openSpeakers(ctx, served, mutes), addAudience(ctx, served, mutes),
+      launchInside(ctx, ns, deployment.nodes.paris.http), openSpeakers(ctx, deployment, mutes), addAudience(ctx, deployment, mutes),
     ]);
     for (const screen of Object.keys(SCREENS)) {
-      for (const [met, text] of await visit({ ctx, browser, served, speakers, mutes }, screen)) {
+      for (const [met, text] of await visit({ ctx, browser, deployment, speakers, mutes }, screen)) {
         console.log(`${met ? "met   " : "MISSED"}  ${screen}: ${text}`);
         if (!met) process.exitCode = 2;
       }

@@ -1,11 +1,10 @@
 // What the large-meeting benchmarks share: three nodes, simulated participants, and Chromium behind a slow uplink.
-import { mkdir } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { launch } from "../lib/browser.mjs";
 import { Hopeless, until } from "../lib/check.mjs";
+import { Deployment } from "../lib/deployment.mjs";
 import { here, Namespace } from "../lib/namespace.mjs";
 import { start } from "../lib/program.mjs";
-import { Served } from "../lib/served.mjs";
 
 export const ROOM = "large";
 export const REGIONS = ["paris", "lyon", "marseille"];
@@ -17,14 +16,17 @@ const RAMP_TIMEOUT_S = 300;
 const SETTLE_MS = 6000;
 
 /** Starts the nodes, and a namespace from which a browser reaches them. */
-export async function deploy(ctx, binary) {
-  await mkdir(ctx.out, { recursive: true });
+export async function deploy(ctx) {
   const ns = await Namespace.open();
   ctx.undo.push(() => ns.close());
-  const served = new Served(binary, ctx.out, here, REGIONS, () => ({ room: {}, region_learning: "off" })); // the default settings of a room
-  ctx.undo.push(() => served.kill());
-  await served.start(40);
-  return { ns, served };
+  // An empty room section selects the default settings of a room.
+  const deployment = await Deployment.start(ctx, {
+    address: here,
+    regions: REGIONS,
+    kill: true,
+    settings: () => ({ room: {}, region_learning: "off" }),
+  });
+  return { ns, deployment };
 }
 
 /** Starts Chromium in the namespace, and lets it treat the origin of url as secure. */
@@ -38,9 +40,9 @@ export async function launchInside(ctx, ns, url) {
 }
 
 /** Starts bots, and resolves when all have joined. */
-export async function addBots(ctx, served, name, count, args) {
-  const targets = REGIONS.map((region) => served.nodes[region].ws).join();
-  const bots = start(ctx, name, served.binary, ["bench", "run", ...args, "--room", ROOM, "--target", targets, "--api-key", served.key.name, "--api-secret", served.key.secret]);
+export async function addBots(ctx, deployment, name, count, args) {
+  const targets = REGIONS.map((region) => deployment.nodes[region].ws).join();
+  const bots = start(ctx, name, deployment.binary, ["bench", "run", ...args, "--room", ROOM, "--target", targets, "--api-key", deployment.key.name, "--api-secret", deployment.key.secret]);
   await until(`${count} bots have joined`, RAMP_TIMEOUT_S, () => {
     if (bots.exitCode !== null) throw new Hopeless(`maille bench run ended early:\n${bots.printed}`);
     return bots.printed.includes(` s  ${count}/${count} `) || bots.printed.trimEnd().split("\n").at(-1);

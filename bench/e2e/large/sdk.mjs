@@ -15,7 +15,7 @@ const TARGET_MS = 5000;
 const JOIN_TIMEOUT_MS = 30_000;
 
 async function measure(ctx, options, benchFlags) {
-  const { ns, served } = await deploy(ctx, ctx.binary);
+  const { ns, deployment } = await deploy(ctx);
   const web = await site({ "/": file("large/page/index.html"), "/participant.mjs": file("large/page/participant.mjs") }, here);
   ctx.undo.push(() => web.close());
   const browser = await launchInside(ctx, ns, web.url);
@@ -23,10 +23,10 @@ async function measure(ctx, options, benchFlags) {
   await limitUplink(ns, options.uplink);
 
   // Two cores cannot carry both Chromium and the subscriptions of 150 bots, so the bots only publish.
-  await addBots(ctx, served, "bots", PARTICIPANTS, ["visio-150", "--duration", "10m", "--layout", "none", ...benchFlags]);
+  await addBots(ctx, deployment, "bots", PARTICIPANTS, ["visio-150", "--duration", "10m", "--layout", "none", ...benchFlags]);
   const times = await page.evaluate((o) => globalThis.participant.join(o), {
-    url: served.nodes.paris.ws,
-    token: token(ROOM, "chromium", {}, served.key),
+    url: deployment.nodes.paris.ws,
+    token: token(ROOM, "chromium", {}, deployment.key),
     microphones: PARTICIPANTS,
     publish: options.publish,
     timeoutMs: JOIN_TIMEOUT_MS,
@@ -34,7 +34,7 @@ async function measure(ctx, options, benchFlags) {
   console.log(`joined; milliseconds until ${JSON.stringify(times)}`);
   const counters = async () => ({ ...(await page.evaluate(() => globalThis.participant.counters())), at: Date.now() });
   const before = await counters();
-  await addBots(ctx, served, "newcomers", NEWCOMERS, [file("large/newcomers.yaml")]);
+  await addBots(ctx, deployment, "newcomers", NEWCOMERS, [file("large/newcomers.yaml")]);
   return { times, before, after: await counters() };
 }
 

@@ -4,6 +4,7 @@
 import { writeFile } from "node:fs/promises";
 import path from "node:path";
 import { within } from "./check.mjs";
+import { cli } from "./cli.mjs";
 import { standing } from "./standing.mjs";
 
 /** Whether --only asks for this case; the vital ones of an act come along. */
@@ -80,7 +81,7 @@ async function evidence(ctx, name) {
   const look = async () => {
     for (const v of views) await within("a screenshot", 5, v.page.screenshot({ path: `${at}-${v.name}.png` })).catch(() => {});
     for (const args of [["status", "--json"], ["room", "show", ctx.room, "--json"]]) {
-      facts[args[0]] = await ctx.cluster?.cli(...args).then(JSON.parse).catch(String);
+      facts[args[0]] = await cli(ctx.binary, ...args).then(JSON.parse).catch(String);
     }
     for (const p of Object.values(ctx.people)) {
       facts[p.name] = {

@@ -109,3 +109,13 @@ export class Report {
     return this.results.filter((r) => r.skipped);
   }
 }
+
+/**
+ * Runs the steps of an undo list, the newest first, and empties it. If a step fails, the others still run.
+ * @param {(() => unknown)[]} undo
+ * @returns {Promise<void>}
+ */
+export async function unwind(undo) {
+  await using steps = new AsyncDisposableStack();
+  for (const step of undo.splice(0)) steps.defer(step);
+}

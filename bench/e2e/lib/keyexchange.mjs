@@ -1,7 +1,7 @@
 // The DTLS version and key exchange of a room's sessions. Browsers report only the version, so the group comes from the
 // nodes.
 import { assert } from "./check.mjs";
-import { cli } from "./cluster.mjs";
+import { cli } from "./cli.mjs";
 
 const HYBRID = "DTLS 1.3, X25519MLKEM768";
 

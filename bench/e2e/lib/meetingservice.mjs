@@ -1,6 +1,6 @@
 // The meeting service on the emulated network, and what acts do on its meeting page.
 import { until } from "./check.mjs";
-import { Deployment } from "../network/deployment.mjs";
+import { Deployment } from "./deployment.mjs";
 
 export const PATH = { rtt: 40 };
 
@@ -15,7 +15,7 @@ export async function openOffice(ctx, { access, room = {}, ...options } = {}) {
   const meeting = await deployment.createMeeting(access);
   return {
     deployment, meeting,
-    guestURL: deployment.served.nodes.paris.page + meeting.guest,
+    guestURL: deployment.nodes.paris.page + meeting.guest,
     enter: (name, more) => deployment.enter({ name, browser: "chromium", client: "page", region: "paris", link: meeting.guest, ...more }),
     async setOffline(site, offline) {
       for (const region of deployment.regions) for (const way of [[site, region], [region, site]]) await deployment.network.cut(...way, offline);

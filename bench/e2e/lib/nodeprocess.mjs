@@ -1,4 +1,4 @@
-// The one place that starts a server process. Cluster, Served and Datacentre only decide its command and its addresses.
+// A server's process and its log. Deployment starts each of maille's with it.
 import { spawn } from "node:child_process";
 import { createWriteStream } from "node:fs";
 import { Hopeless, until } from "./check.mjs";

@@ -1,9 +1,9 @@
 // What a user does on the meeting page, with Puppeteer in either browser.
-import { until } from "./check.mjs";
-import { visit } from "./visit.mjs";
-import { startAudioServer } from "./audioserver.mjs";
-import { openOffice, shows } from "./meetingservice.mjs";
 import { recordOutput } from "../page/effects.mjs";
+import { startAudioServer } from "./audioserver.mjs";
+import { until } from "./check.mjs";
+import { openOffice, shows } from "./meetingservice.mjs";
+import { visit } from "./visit.mjs";
 
 /** A name of the node in Chromium, which floats a window only for HTTPS and localhost. */
 export const LOCAL_NAME = "meet.localhost";

@@ -3,7 +3,7 @@
 // for Marseille, so that her signalling is proxied; the size of her pictures chooses the
 // layers, as in meeting front ends. Blaise keeps two peer connections (/rtc), the others have
 // one (/rtc/v1, the default).
-import { nodes } from "./cluster.mjs";
+import { nodes } from "./addresses.mjs";
 import { open } from "./browser.mjs";
 import { until, within } from "./check.mjs";
 import { token } from "./token.mjs";

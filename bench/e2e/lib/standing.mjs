@@ -118,5 +118,5 @@ export class StandingChecks {
   }
 }
 
-/** The checks of this process. browser.mjs adds every page to them, and cluster.mjs and served.mjs every node's log. */
+/** The checks of this process. browser.mjs adds every page to them, and nodeprocess.mjs every node's log. */
 export const standing = new StandingChecks();

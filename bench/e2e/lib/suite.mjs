@@ -1,6 +1,6 @@
 // Runs a suite: reads its flags, prepares its directory and its context, clears away, and reports.
 //
-// Nodes start in nodeprocess.mjs. Outside an acceptance group, these variables name the programs that some cases need:
+// Nodes start in deployment.mjs. Outside an acceptance group, these variables name the programs that some cases need:
 // - FIREFOX and CHROMIUM: other builds of the browsers. Firefox 140 works, but Puppeteer cannot drive Firefox 125.
 // - FFMPEG: ffmpeg 8 or later, for WHIP.
 // - SPEECH_ENGINE (see make speech-engine) and SPEECH_SERVER=$(bench/speech/install.sh whisper-tiny), for subtitles.
@@ -10,7 +10,7 @@
 import { mkdir, rm } from "node:fs/promises";
 import path from "node:path";
 import { parseArgs } from "node:util";
-import { Failure, Report } from "./check.mjs";
+import { Failure, Report, unwind } from "./check.mjs";
 import { site } from "./site.mjs";
 import { StarvationMonitor } from "./starvation.mjs";
 
@@ -88,7 +88,7 @@ async function run(suite, name, args, report) {
   try {
     await suite.run(ctx, options, positionals);
   } finally {
-    for (const step of undo.reverse()) await step();
+    await unwind(undo);
     web.close();
     for (const [figure, text] of Object.entries(report.figures)) console.log(`  ${figure}: ${text}`);
     for (const result of report.failed) console.log(`FAILED: ${result.name}`);

@@ -5,9 +5,9 @@ import path from "node:path";
 import { DESKTOP, KeyboardUser } from "./accessibility.mjs";
 import { open } from "./browser.mjs";
 import { assert, until } from "./check.mjs";
-import { start } from "./program.mjs";
-import { Deployment } from "../network/deployment.mjs";
+import { Deployment } from "./deployment.mjs";
 import { startProxy } from "./identityproviders.mjs";
+import { start } from "./program.mjs";
 
 /** @type {(text: string, ...wanted: string[]) => void} */
 export const says = (text, ...wanted) => wanted.forEach((part) => assert(text.includes(part), `"${part}" is missing from:\n${text}`));
@@ -26,7 +26,7 @@ export class TownHall {
     const hall = Object.assign(new TownHall(), { ctx });
     hall.deployment = await Deployment.start(ctx, {
       regions, clientSites: ["chromium"], pathOf: () => ({ rtt: 10 }),
-      async settings(network, region) {
+      async settings({ network, region }) {
         hall.origin = `http://${network.sites.paris.ipv4}:7880`;
         hall.provider ??= await startProvider(ctx, await startProxy(ctx, network), hall.origin);
         return { audit: { dir: hall.auditDir(region) }, meetings: { oidc: { ...hall.provider.oidc, ...rules } } };
@@ -39,7 +39,7 @@ export class TownHall {
   auditDir = (region) => path.join(this.ctx.out, `${this.ctx.room}-audit-${region}`);
 
   /** @type {(region: string) => string} */
-  configFile = (region) => path.join(this.deployment.served.dir, region, "node.yaml");
+  configFile = (region) => path.join(this.deployment.dir, region, "node.yaml");
 
   /**
    * Runs maille on a node's machine, and returns all of its output, whatever the exit code.

@@ -3,10 +3,10 @@ import { appendFile } from "node:fs/promises";
 import path from "node:path";
 import { open } from "../lib/browser.mjs";
 import { assert, until } from "../lib/check.mjs";
-import { cli } from "../lib/cluster.mjs";
+import { cli } from "../lib/cli.mjs";
+import { all, Deployment } from "../lib/deployment.mjs";
 import { Person } from "../lib/people.mjs";
 import { token } from "../lib/token.mjs";
-import { all, Deployment } from "../network/deployment.mjs";
 
 const REGIONS = ["paris", "marseille", "reunion"];
 // RTTs in milliseconds, in the order of REGIONS.
@@ -34,7 +34,7 @@ async function start(ctx) {
     const browser = await deployment.launch(FIREFOX.includes(name) ? "firefox" : "chromium", name, name);
     // The standing checks would take a page's second session for a reconnect.
     const view = await open(browser, name, deployment.testPage, deployment.out, { watch: false });
-    ctx.people[name] = new Person(view, { name, url: deployment.served.nodes.paris.ws });
+    ctx.people[name] = new Person(view, { name, url: deployment.nodes.paris.ws });
     ctx.placed[name] = [];
   }
 }
@@ -55,7 +55,7 @@ async function visit(_client, url, credential, ms) {
 async function runSessions(ctx, name, total) {
   const person = ctx.people[name];
   while (ctx.placed[name].length < total) {
-    const credential = token(name, `user-${ctx.placed[name].length}`, {}, ctx.deployment.served.key);
+    const credential = token(name, `user-${ctx.placed[name].length}`, {}, ctx.deployment.key);
     ctx.placed[name].push(await person.do(25, visit, person.url, credential, SESSION_MS));
   }
 }
@@ -74,7 +74,7 @@ function watchFrames(client) {
 }
 
 function operate(ctx, ...args) {
-  return cli(ctx.binary, ...args, "--admin", new URL(ctx.deployment.served.nodes.paris.admin).host);
+  return cli(ctx.binary, ...args, "--admin", new URL(ctx.deployment.nodes.paris.admin).host);
 }
 
 async function decodesFrames(person) {
@@ -87,7 +87,7 @@ async function move(ctx) {
   const people = OVERSEAS.map((name) => ctx.people[name]);
   await all(people.map(async (person) => {
     const room = { videoCaptureDefaults: { resolution: { width: 320, height: 180, frameRate: 15 } } };
-    const { server } = await person.join(token(ctx.room, person.name, {}, ctx.deployment.served.key), { room });
+    const { server } = await person.join(token(ctx.room, person.name, {}, ctx.deployment.key), { room });
     assert(server.region === "paris", `${person.name} started in ${server.region}`);
     ctx.placed[person.name].push(server.region);
     await person.do(5, watchFrames);

@@ -2,15 +2,15 @@
 import { writeFile } from "node:fs/promises";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { startAudioServer } from "../lib/audioserver.mjs";
 import { open } from "../lib/browser.mjs";
 import { Hopeless, until } from "../lib/check.mjs";
+import { Deployment } from "../lib/deployment.mjs";
 import { Person } from "../lib/people.mjs";
 import { start } from "../lib/program.mjs";
+import { prioritiseMediaThreads } from "../lib/scheduling.mjs";
 import { file } from "../lib/site.mjs";
 import { token } from "../lib/token.mjs";
-import { Deployment } from "../network/deployment.mjs";
-import { startAudioServer } from "../lib/audioserver.mjs";
-import { prioritiseMediaThreads } from "../lib/scheduling.mjs";
 import { installRecorder } from "./page/recorder.mjs";
 import { installSpeakers } from "./page/speakers.mjs";
 import { AMPLITUDE, DEADLINE_MS, MARKER, measureWords, SAMPLE_RATE, scaleOf, TURN_MS, WORD_MS } from "./words.mjs";
@@ -58,11 +58,11 @@ export class Meeting {
   }
 
   async #addCrowd() {
-    const { served, network } = this.deployment;
+    const { deployment } = this, { network } = deployment;
     const [program, ...args] = network.sites.bots.command(
       this.ctx.binary, "bench", "run", file("rollcall/crowd.yaml"), "--room", this.ctx.room,
-      "--target", REGIONS.map((region) => served.nodes[region].ws).join(),
-      "--api-key", served.key.name, "--api-secret", served.key.secret,
+      "--target", REGIONS.map((region) => deployment.nodes[region].ws).join(),
+      "--api-key", deployment.key.name, "--api-secret", deployment.key.secret,
     );
     this.crowd = start(this.ctx, "crowd", program, args);
     await this.#awaitCrowd();
@@ -77,14 +77,14 @@ export class Meeting {
   }
 
   async #addSpeakers() {
-    const { served, testPage, out } = this.deployment;
+    const { deployment } = this, { testPage, out } = deployment;
     const view = await open(await this.deployment.launch("chromium", "speakers"), "speakers", testPage, out);
     this.speakers = new Person(view, { name: "speakers" });
     await this.speakers.do(5, installSpeakers,
       { wordMs: WORD_MS, leadMs: LEAD_MS, holdMs: HOLD_MS, amplitude: AMPLITUDE });
     for (let i = 0; i < SPEAKERS; i++) {
-      const credential = token(this.ctx.room, `${SPEAKER_PREFIX}-${i}`, {}, served.key);
-      await this.#tellSpeakers("join", `${served.nodes[regionOf(i)].ws}?region=${regionOf(i)}`, credential);
+      const credential = token(this.ctx.room, `${SPEAKER_PREFIX}-${i}`, {}, deployment.key);
+      await this.#tellSpeakers("join", `${deployment.nodes[regionOf(i)].ws}?region=${regionOf(i)}`, credential);
     }
   }
 

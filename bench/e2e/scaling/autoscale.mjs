@@ -10,7 +10,7 @@ import { EgressClient, EgressStatus, EncodedFileOutput, SipClient } from "liveki
 import { launch } from "../lib/browser.mjs";
 import { assert, until } from "../lib/check.mjs";
 import { need, start } from "../lib/program.mjs";
-import { Datacentre, GATEWAY, run } from "./datacentre.mjs";
+import { GATEWAY, LAN, run } from "./lan.mjs";
 import { assertNobodyDropped, enter, mediaFlows } from "./meeting.mjs";
 
 const REGIONS = ["paris", "lyon", "brest"];
@@ -20,12 +20,12 @@ const S3 = `http://${GATEWAY}:8333`;
 const WEBHOOK_PORT = 8000;
 const COMMIT_INTERVAL_MS = 250;
 
-const client = (ctx, Client) => new Client(`http://${ctx.dc.running.findLast((m) => m.name).address}:7880`, ctx.key.name, ctx.key.secret);
+const client = (ctx, Client) => new Client(`http://${ctx.lan.running.findLast((m) => m.name).address}:7880`, ctx.key.name, ctx.key.secret);
 
 async function startStorage(ctx) {
   const weed = process.env.WEED || "weed";
   need(weed, "SeaweedFS; set WEED to its binary");
-  const dir = path.join(ctx.dc.dir, "s3");
+  const dir = path.join(ctx.lan.dir, "s3");
   await mkdir(dir);
   const actions = ["Admin", "Read", "Write", "List", "Tagging"];
   const identities = [{ name: "anonymous", actions }, { name: "maille", actions, credentials: [{ accessKey: "maille", secretKey: ctx.key.secret }] }];
@@ -50,8 +50,8 @@ async function startBackend(ctx) {
 /** Starts one machine for each entry of regions, all at the same time. */
 async function launchMachines(ctx, regions) {
   const added = [];
-  while (added.length < regions.length) added.push(await ctx.dc.addMachine());
-  await ctx.dc.resolve(SEEDS, ctx.dc.machines);
+  while (added.length < regions.length) added.push(await ctx.lan.addMachine());
+  await ctx.lan.resolve(SEEDS, ctx.lan.machines);
   added.forEach((machine, i) => machine.start(ctx.images[regions[i]]));
 }
 
@@ -88,18 +88,18 @@ async function recordingIs(ctx, status) {
 }
 
 async function begin(ctx) {
-  ctx.dc = await Datacentre.open(ctx);
+  ctx.lan = await LAN.open(ctx);
   await Promise.all([startStorage(ctx), startBackend(ctx)]);
   ctx.images = {};
   for (const region of REGIONS) {
-    ctx.images[region] = await ctx.dc.image(region, {
+    ctx.images[region] = await ctx.lan.image(region, {
       seeds: [`${SEEDS}:7946`], webhook: { urls: [`http://${GATEWAY}:${WEBHOOK_PORT}/`] },
       record: { s3: { bucket: "meetings", endpoint: S3, region: "us-east-1", force_path_style: true, access_key: "maille", secret: ctx.key.secret } },
     });
   }
   await launchMachines(ctx, REGIONS);
-  await ctx.dc.settled(3);
-  await ctx.dc.balance();
+  await ctx.lan.settled(3);
+  await ctx.lan.balance();
   ctx.browser = await launch();
   ctx.undo.push(() => ctx.browser.close());
   await Promise.all(Object.entries(MEETINGS).flatMap(([room, names]) =>
@@ -116,22 +116,22 @@ async function begin(ctx) {
 async function scaleOut(ctx) {
   const started = Date.now();
   await launchMachines(ctx, [...REGIONS, ...REGIONS]);
-  await Promise.all(ctx.dc.running.map((m) => m.ready()));
+  await Promise.all(ctx.lan.running.map((m) => m.ready()));
   ctx.report.measure("six new nodes are ready after", (Date.now() - started) / 1000, "s");
-  await ctx.dc.settled(5);
+  await ctx.lan.settled(5);
   await meetingsContinue(ctx);
 }
 
 /** Terminates the oldest machines together. */
 async function scaleIn(ctx, count, voters) {
   const started = Date.now();
-  await Promise.all(ctx.dc.running.slice(0, count).map(async (machine) => {
+  await Promise.all(ctx.lan.running.slice(0, count).map(async (machine) => {
     await machine.stop();
     await rm(machine.dir, { recursive: true });
   }));
   ctx.report.measure(`${count} nodes have left after`, (Date.now() - started) / 1000, "s");
-  await ctx.dc.resolve(SEEDS, ctx.dc.running);
-  await ctx.dc.settled(voters);
+  await ctx.lan.resolve(SEEDS, ctx.lan.running);
+  await ctx.lan.settled(voters);
   await meetingsContinue(ctx);
 }
 
@@ -162,13 +162,13 @@ async function checkWebhooks(ctx) {
 }
 
 async function restart(ctx) {
-  const [machine] = ctx.dc.running;
+  const [machine] = ctx.lan.running;
   const { name } = machine;
   await machine.stop();
-  const stopped = (await ctx.dc.running[0].status()).nodes.find((n) => n.name === name);
+  const stopped = (await ctx.lan.running[0].status()).nodes.find((n) => n.name === name);
   assert(stopped?.raft === "voter", `while it restarts, ${name} is ${stopped?.raft}`);
   machine.start();
-  await ctx.dc.settled(3);
+  await ctx.lan.settled(3);
   assert(machine.name === name, `${name} restarted as ${machine.name}`);
   await meetingsContinue(ctx);
   console.log(await machine.cli("status"), await machine.cli("keys", "list"));

@@ -7,7 +7,7 @@ import { assert, until } from "../lib/check.mjs";
 import { get, pebble } from "../lib/pebble.mjs";
 import { need } from "../lib/program.mjs";
 import { file } from "../lib/site.mjs";
-import { Datacentre, GATEWAY, readFiles, run } from "./datacentre.mjs";
+import { GATEWAY, LAN, readFiles, run } from "./lan.mjs";
 import { startPod } from "./pod.mjs";
 
 const DOMAIN = "meet.maille.test";
@@ -15,7 +15,7 @@ const NET_BIND_SERVICE = 1 << 10;
 
 /** Renders a release, creates its secrets and starts its pods. */
 async function install(ctx, name, values) {
-  const valuesFile = path.join(ctx.dc.dir, `${name}.json`);
+  const valuesFile = path.join(ctx.lan.dir, `${name}.json`);
   await writeFile(valuesFile, JSON.stringify(values));
   const objects = loadAll(await run("helm", "template", name, file("../../deploy/helm/maille"), "-f", valuesFile));
   for (const secret of objects.filter((o) => o.kind === "Secret")) ctx.secrets[secret.metadata.name] = secret.stringData;
@@ -27,11 +27,11 @@ async function install(ctx, name, values) {
 /** Adds pods from the unchanged template, as kubectl scale does. */
 async function scale(ctx, { name, spec, machines }, replicas) {
   while (machines.length < replicas) {
-    const machine = await ctx.dc.addMachine();
+    const machine = await ctx.lan.addMachine();
     machine.root = await startPod(ctx, machine, `${name}-${machines.length}`, spec.template.spec, ctx.secrets);
     machines.push(machine);
   }
-  await ctx.dc.resolve(spec.serviceName, machines);
+  await ctx.lan.resolve(spec.serviceName, machines);
 }
 
 async function checkPods(release, capabilities, certs) {
@@ -47,13 +47,13 @@ async function checkPods(release, capabilities, certs) {
 
 async function firstRegion(ctx) {
   need("helm");
-  const dc = (ctx.dc = await Datacentre.open(ctx));
-  await dc.forward(443, () => dc.running);
+  const lan = (ctx.lan = await LAN.open(ctx));
+  await lan.forward(443, () => lan.running);
   ctx.ca = await pebble(ctx, GATEWAY, GATEWAY);
-  await run(ctx.binary, "cert", "credential", "--ca", dc.ca, "--region", "paris", "--dir", dc.dir);
+  await run(ctx.binary, "cert", "credential", "--ca", lan.ca, "--region", "paris", "--dir", lan.dir);
   ctx.secrets = {
-    "maille-settings": { keys: `{${ctx.key.name}: ${ctx.key.secret}}`, gossip_keys: ctx.gossipKey },
-    "maille-credential": await readFiles({ "ca.crt": `${dc.dir}/ca.crt`, "credential.pem": `${dc.dir}/credential.pem` }),
+    "maille-settings": { keys: `{${ctx.key.name}: ${ctx.key.secret}}`, gossip_keys: ctx.deployment.gossipKey },
+    "maille-credential": await readFiles({ "ca.crt": `${lan.dir}/ca.crt`, "credential.pem": `${lan.dir}/credential.pem` }),
     acme: await readFiles({ "ca.crt": ctx.ca.trust }),
   };
   ctx.paris = await install(ctx, "paris", {
@@ -68,7 +68,7 @@ async function firstRegion(ctx) {
 }
 
 async function checkParis(ctx) {
-  await ctx.dc.settled(3);
+  await ctx.lan.settled(3);
   await checkPods(ctx.paris, NET_BIND_SERVICE, "ca.crt credential.pem");
   for (const { name, address } of ctx.paris.machines) {
     await until(`${name} serves HTTPS`, 5, async () => (await get(`https://${address}/readyz`, { servername: DOMAIN, ca: ctx.ca.root })).status === 200);
@@ -78,13 +78,13 @@ async function checkParis(ctx) {
 
 /** Updates the secret, as the kubelet does in running pods, and revokes the old credential. */
 async function replaceCredential(ctx) {
-  const { dc, paris: { machines } } = ctx;
+  const { lan, paris: { machines } } = ctx;
   const [old] = (await machines[0].cli("keys", "list")).match(/(?<=^credential +)\S+/m);
-  await run(ctx.binary, "cert", "credential", "--ca", dc.ca, "--region", "paris", "--dir", dc.dir);
-  for (const { root } of machines) await writeFile(`${root}/etc/maille/certs/credential.pem`, await readFile(`${dc.dir}/credential.pem`));
+  await run(ctx.binary, "cert", "credential", "--ca", lan.ca, "--region", "paris", "--dir", lan.dir);
+  for (const { root } of machines) await writeFile(`${root}/etc/maille/certs/credential.pem`, await readFile(`${lan.dir}/credential.pem`));
   await until("no node uses the old credential", 3, async () => (await machines[0].cli("cert", "revoke", old)).includes("is revoked"));
-  await dc.settled(5);
-  assert(!dc.machines.some((m) => m.child.printed.includes("link down")), "a link was interrupted");
+  await lan.settled(5);
+  assert(!lan.machines.some((m) => m.child.printed.includes("link down")), "a link was interrupted");
 }
 
 async function reload(ctx) {
@@ -95,15 +95,15 @@ async function reload(ctx) {
 }
 
 async function secondRegion(ctx) {
-  const { dc } = ctx;
-  const files = { "ca.crt": `${dc.ca}/ca.crt` };
+  const { lan } = ctx;
+  const files = { "ca.crt": `${lan.ca}/ca.crt` };
   for (const name of ["lyon-0", "lyon-1"]) {
-    await run(ctx.binary, "cert", "node", "--ca", dc.ca, "--name", name, "--region", "lyon", "--dir", `${dc.dir}/${name}`);
-    for (const kind of ["crt", "key"]) files[`${name}.${kind}`] = `${dc.dir}/${name}/node.${kind}`;
+    await run(ctx.binary, "cert", "node", "--ca", lan.ca, "--name", name, "--region", "lyon", "--dir", `${lan.dir}/${name}`);
+    for (const kind of ["crt", "key"]) files[`${name}.${kind}`] = `${lan.dir}/${name}/node.${kind}`;
   }
   ctx.secrets["maille-certs"] = await readFiles(files);
-  const lyon = await install(ctx, "lyon", { replicas: 2, seeds: [`${dc.machines[0].address}:7946`], config: { bootstrap_expect: 0 } });
-  await dc.settled(5);
+  const lyon = await install(ctx, "lyon", { replicas: 2, seeds: [`${lan.machines[0].address}:7946`], config: { bootstrap_expect: 0 } });
+  await lan.settled(5);
   await checkPods(lyon, 0, "ca.crt node.crt node.key");
 }
 

@@ -4,7 +4,7 @@ import tls from "node:tls";
 import { launch } from "../lib/browser.mjs";
 import { assert, until } from "../lib/check.mjs";
 import { pebble } from "../lib/pebble.mjs";
-import { Datacentre, GATEWAY } from "./datacentre.mjs";
+import { GATEWAY, LAN } from "./lan.mjs";
 import { assertNobodyDropped, enter, mediaFlows } from "./meeting.mjs";
 
 const DOMAIN = "meet.maille.test";
@@ -27,26 +27,26 @@ async function serial(ctx, machine) {
 async function nextCertificate(ctx) {
   let serials;
   await until("all nodes serve one new certificate", VALIDITY_S / 4, async () => {
-    serials = await Promise.all(ctx.dc.running.map((m) => serial(ctx, m)));
+    serials = await Promise.all(ctx.lan.running.map((m) => serial(ctx, m)));
     return (new Set(serials).size === 1 && !ctx.serials.includes(serials[0])) || serials;
   });
   ctx.serials.push(serials[0]);
-  const orders = ctx.dc.machines.flatMap((m) => m.child.printed.match(/ordering a TLS certificate|failed to obtain/g) ?? []);
+  const orders = ctx.lan.machines.flatMap((m) => m.child.printed.match(/ordering a TLS certificate|failed to obtain/g) ?? []);
   assert(orders.length === ctx.serials.length, `${ctx.serials.length} certificates took: ${orders}`);
 }
 
 async function obtain(ctx) {
-  const dc = (ctx.dc = await Datacentre.open(ctx));
+  const lan = (ctx.lan = await LAN.open(ctx));
   // Pebble connects three times for one validation, but only to the first address. This way it reaches every node.
-  await dc.forward(443, () => dc.running);
+  await lan.forward(443, () => lan.running);
   ctx.ca = await pebble(ctx, GATEWAY, GATEWAY, { certificateValidityPeriod: VALIDITY_S });
   const settings = { seeds: [`${DOMAIN}:7946`], https: { domain: DOMAIN, acme_url: ctx.ca.url } };
-  for (const region of Object.values(PEOPLE)) (await dc.addMachine()).start(await dc.image(region, settings), { SSL_CERT_FILE: ctx.ca.trust });
-  await dc.resolve(DOMAIN, dc.machines);
-  await dc.settled(3);
+  for (const region of Object.values(PEOPLE)) (await lan.addMachine()).start(await lan.image(region, settings), { SSL_CERT_FILE: ctx.ca.trust });
+  await lan.resolve(DOMAIN, lan.machines);
+  await lan.settled(3);
   ctx.serials = [];
   await nextCertificate(ctx);
-  const { problems } = await dc.machines[0].status();
+  const { problems } = await lan.machines[0].status();
   assert(!problems.some((p) => /point of entry|TLS/.test(p.text)), JSON.stringify(problems));
 }
 
@@ -81,14 +81,14 @@ async function renew(ctx) {
 }
 
 async function lose(ctx, region) {
-  const machine = ctx.dc.machines.find((m) => m.region === region);
+  const machine = ctx.lan.machines.find((m) => m.region === region);
   await machine.stop("SIGKILL");
   const people = Object.values(ctx.people);
   await mediaFlows(people);
   await until("all participants are connected", 10, async () => (await Promise.all(people.map((p) => p.do(5, (c) => c.room.state)))).every((s) => s === "connected"));
   await assertNobodyDropped(people);
   machine.start();
-  await ctx.dc.settled(3);
+  await ctx.lan.settled(3);
   await until("the restarted node serves a valid certificate", 5, () => serial(ctx, machine).then(Boolean));
 }
 

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { chmod, chown, copyFile, mkdir, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { assert } from "../lib/check.mjs";
-import { run } from "./datacentre.mjs";
+import { run } from "./lan.mjs";
 
 const expand = (text, env) => text.replace(/\$\((\w+)\)/g, (reference, name) => env[name] ?? reference);
 

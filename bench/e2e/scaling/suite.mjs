@@ -3,9 +3,9 @@
 //
 //   node bench/e2e/run.mjs scaling autoscale|hostname|chart
 import { spawnSync } from "node:child_process";
-import { randomBytes } from "node:crypto";
 import { playOnce } from "../lib/act.mjs";
 import { assert } from "../lib/check.mjs";
+import { Deployment } from "../lib/deployment.mjs";
 import autoscale from "./autoscale.mjs";
 import chart from "./chart.mjs";
 import hostname from "./hostname.mjs";
@@ -25,8 +25,9 @@ export default {
     const act = { autoscale, hostname, chart }[name];
     assert(act, "name one test: autoscale, hostname or chart");
     if (!options.isolated) isolate();
-    ctx.key = { name: "APIe2e", secret: randomBytes(24).toString("hex") };
-    ctx.gossipKey = randomBytes(32).toString("base64");
+    // Each test adds its own nodes, whose configuration has the default cluster name.
+    ctx.deployment = await Deployment.start({ ...ctx, room: name }, { regions: [], cluster: "maille", kill: true });
+    ctx.key = ctx.deployment.key;
     await playOnce(ctx, { name, ...act });
   },
 };

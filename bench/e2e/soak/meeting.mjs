@@ -3,18 +3,18 @@
 import { readFile, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { startAudioServer } from "../lib/audioserver.mjs";
 import { assert, until } from "../lib/check.mjs";
+import { all, Deployment } from "../lib/deployment.mjs";
 import { Playback } from "../lib/playback.mjs";
 import { start } from "../lib/program.mjs";
+import { prioritiseMediaThreads } from "../lib/scheduling.mjs";
 import { file } from "../lib/site.mjs";
 import { standing } from "../lib/standing.mjs";
 import { starvation } from "../lib/starvation.mjs";
-import { all, Deployment } from "../network/deployment.mjs";
-import { startAudioServer } from "../lib/audioserver.mjs";
-import { lipSyncOffset, trend } from "./figures.mjs";
 import { installDevices, resetCameraClock } from "../page/devices.mjs";
+import { lipSyncOffset, trend } from "./figures.mjs";
 import { observeMarks } from "./page/lipsync.mjs";
-import { prioritiseMediaThreads } from "../lib/scheduling.mjs";
 
 const REGIONS = ["paris", "lyon", "reunion"];
 const RTT_MS = { "paris reunion": 180, "lyon reunion": 180 };
@@ -22,7 +22,7 @@ const pathOf = (a, b) => ({ rtt: RTT_MS[`${a} ${b}`] ?? 40, jitter: 4, loss: 0.0
 
 // livekit-client only gets a participant's audio and video in one stream, and so in sync, with this setting.
 const claims = { roomConfig: { syncStreams: true } };
-/** @type {Record<string, import("../network/deployment.mjs").Participant[]>} They take turns sharing their screens. */
+/** @type {Record<string, import("../network/clients.mjs").Participant[]>} They take turns sharing their screens. */
 const PRESENTERS = {
   page: [
     { name: "chromium", browser: "chromium", client: "page", region: "paris" },
@@ -98,10 +98,10 @@ class Meeting {
   }
 
   startBots(room) {
-    const { served, network, out } = this.deployment;
+    const { deployment } = this, { network, out } = deployment;
     const [program, ...args] = network.sites.bots.command(
       this.ctx.binary, "bench", "run", file("soak/bots.yaml"), "--room", room, "--out", path.join(out, "bots"),
-      "--target", REGIONS.map((region) => served.nodes[region].ws).join(), "--api-key", served.key.name, "--api-secret", served.key.secret,
+      "--target", REGIONS.map((region) => deployment.nodes[region].ws).join(), "--api-key", deployment.key.name, "--api-secret", deployment.key.secret,
     );
     this.bots = start(this.ctx, "bots", program, args);
   }
@@ -179,7 +179,7 @@ class Meeting {
 
   async sampleMemory() {
     for (const region of REGIONS) {
-      const metrics = await (await fetch(`${this.deployment.served.nodes[region].admin}/metrics`)).text();
+      const metrics = await (await fetch(`${this.deployment.nodes[region].admin}/metrics`)).text();
       await writeFile(path.join(this.deployment.out, `metrics-${region}.txt`), metrics);
       for (const name of MEMORY_METRICS) (this.memory[`${name} of ${region}`] ??= []).push(Number(metrics.match(`\n${name} (.+)`)[1]));
     }

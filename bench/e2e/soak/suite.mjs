@@ -15,8 +15,8 @@
 // size. The nodes get CPU priority over the browsers, and run with GOMAXPROCS=1 (lib/scheduling.mjs).
 import { playOnce } from "../lib/act.mjs";
 import { assert } from "../lib/check.mjs";
-import { soak } from "./meeting.mjs";
 import { prioritiseServers } from "../lib/scheduling.mjs";
+import { soak } from "./meeting.mjs";
 
 // A rebinding lasts until the next connectivity check (at most 6 s, RFC 7675 section 5.1) and a keyframe.
 const LIMITS = { freezeMs: 1000, rebindingMs: 8000, lipSyncMs: 80 };

@@ -2,9 +2,9 @@
 // Microphones that play a WAV file once, for each browser.
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
+import { startAudioServer } from "../lib/audioserver.mjs";
 import { until } from "../lib/check.mjs";
 import { start } from "../lib/program.mjs";
-import { startAudioServer } from "../lib/audioserver.mjs";
 import { startSpeaking } from "./page/words.mjs";
 
 /**

@@ -9,10 +9,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { AgentDispatchClient } from "livekit-server-sdk";
 import { playOnce } from "../lib/act.mjs";
 import { Report, until } from "../lib/check.mjs";
+import { Deployment } from "../lib/deployment.mjs";
+import { shows } from "../lib/meetingservice.mjs";
 import { site } from "../lib/site.mjs";
 import { StarvationMonitor } from "../lib/starvation.mjs";
-import { Deployment } from "../network/deployment.mjs";
-import { shows } from "../lib/meetingservice.mjs";
 import { microphones } from "./microphones.mjs";
 import { watchLag, watchSubtitles } from "./page/words.mjs";
 
@@ -42,7 +42,7 @@ const logs = path.join(options.out, "logs"), storage = path.join(logs, "storage"
  * @param {string} region
  * @returns {Promise<object>} the configuration of a region's node
  */
-async function settings(network, region) {
+async function settings({ network, region }) {
   const record = { dir: storage };
   if (options.engine && region === SPEAKER_REGION) return { transcribe: options.engine, record };
   const port = await network.serve(region, options.server ? Number(new URL(options.server).port) : await idleServer());
@@ -76,7 +76,7 @@ async function play(ctx) {
     regions: [SPEAKER_REGION, READER_REGION], clientSites: [...new Set(["chromium", options.browser])],
     pathOf: () => PATH, settings, ...microphone.browserOptions,
   });
-  const { nodes, key } = deployment.served;
+  const { nodes, key } = deployment;
   // The preview would already start the recording.
   const localStorage = [{ name: "maille.microphone", value: "off" }];
   const origins = deployment.regions.map((region) => ({ origin: nodes[region].page, localStorage }));

@@ -41,7 +41,7 @@ for (const [name, { starved = false, cases, failed, replayed = false }] of Objec
   "a violation during teardown counts": { cases: [{ does: [async (ctx) => ctx.undo.push(logError)] }], failed: ["teardown"] },
 })) {
   test(name, async () => {
-    const ctx = { out, report: new Report(), cluster: { cli: async () => "{}" }, starvation: { since: async () => (starved ? "steal" : null) } };
+    const ctx = { out, report: new Report(), binary: "true", starvation: { since: async () => (starved ? "steal" : null) } };
     const scripted = cases.map(({ does, ...more }, i) => ({ name: String(i), seconds: 60, run: () => does.shift()(ctx), ...more }));
     await play(ctx, { name: "act", cases: scripted }, undefined, () => {});
     assert.deepEqual(ctx.report.failed.map((r) => r.name), failed.map((i) => `act: ${i}`));

@@ -4,10 +4,11 @@ import { appendFileSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "
 import os from "node:os";
 import path from "node:path";
 import { after, test } from "node:test";
+import { interfaceAddress } from "../lib/addresses.mjs";
 import { launch, launchFirefox } from "../lib/browser.mjs";
-import { until } from "../lib/check.mjs";
+import { until, unwind } from "../lib/check.mjs";
+import { Deployment } from "../lib/deployment.mjs";
 import { Person } from "../lib/people.mjs";
-import { interfaceAddress, Served } from "../lib/served.mjs";
 import { file, site } from "../lib/site.mjs";
 import { standing, StandingChecks } from "../lib/standing.mjs";
 
@@ -16,11 +17,10 @@ after(() => rmSync(out, { recursive: true }));
 
 const collect = async (checks = standing) => (await checks.collect()).map((v) => v.text).join("\n");
 
-async function startNode(t) {
-  const served = new Served(process.env.MAILLE ?? file("../../bin/maille"), out, interfaceAddress(), ["paris"], () => ({ drain_s: 1 }));
-  t.after(() => served.crash("paris").then(() => served.stop()));
-  await served.start(20);
-  return served;
+function startNode(t) {
+  const ctx = { binary: process.env.MAILLE ?? file("../../bin/maille"), out, room: "node", undo: [] };
+  t.after(() => unwind(ctx.undo));
+  return Deployment.start(ctx, { address: interfaceAddress(), regions: ["paris"], kill: true, settings: () => ({ drain_s: 1 }) });
 }
 
 test("error lines are reported once, when they are complete", async () => {

@@ -1,17 +1,17 @@
 // Chromium resumes its sessions on nodes of another release, with which it may negotiate another DTLS version.
 import { continuousMicrophone, longestGap, recordPlayout } from "../acts/timings/failover.mjs";
 import { assert, until } from "../lib/check.mjs";
-import { cli } from "../lib/cluster.mjs";
+import { cli } from "../lib/cli.mjs";
+import { all, Deployment } from "../lib/deployment.mjs";
 import { assertHybrid } from "../lib/keyexchange.mjs";
 import { others, pairs } from "../lib/people.mjs";
-import { all, Deployment } from "../network/deployment.mjs";
 
 // Signalling enters through a third node, which is too far away to receive the media.
 const [OLDER, CURRENT, ENTRY] = ["older", "current", "entry"];
 const CLIENTS = ["1pc", "2pc"];
 
 /** Runs `maille node` for the older node. */
-const onOlder = (ctx, command) => cli(ctx.binary, "node", command, OLDER, "--admin", new URL(ctx.deployment.served.nodes[OLDER].admin).host);
+const onOlder = (ctx, command) => cli(ctx.binary, "node", command, OLDER, "--admin", new URL(ctx.deployment.nodes[OLDER].admin).host);
 
 async function meet(ctx) {
   const pathOf = (a, b) => ({ rtt: [a, b].includes(ENTRY) ? 20 : 2 });
@@ -50,14 +50,14 @@ async function move(ctx, region, fault) {
 async function toCurrent(ctx) {
   for (const p of Object.values(ctx.people)) p.sid = await p.do(5, (c) => c.room.localParticipant.sid);
   await move(ctx, CURRENT, () => onOlder(ctx, "drain"));
-  await assertHybrid(ctx, Object.values(ctx.people), ctx.deployment.served.nodes[ENTRY].admin);
+  await assertHybrid(ctx, Object.values(ctx.people), ctx.deployment.nodes[ENTRY].admin);
 }
 
 async function toOlder(ctx) {
-  const { served } = ctx.deployment;
+  const { deployment } = ctx;
   await onOlder(ctx, "undrain");
-  await served.ready([OLDER], 10);
-  await move(ctx, OLDER, () => served.crash(CURRENT));
+  await deployment.ready([OLDER], 10);
+  await move(ctx, OLDER, () => deployment.crash(CURRENT));
 }
 
 export const moves = {

@@ -1,10 +1,10 @@
 // One cluster of three releases, behind load balancers.
 import { open } from "../lib/browser.mjs";
 import { assert, until } from "../lib/check.mjs";
+import { all, Deployment } from "../lib/deployment.mjs";
+import { startHTTPProxy } from "../lib/httpproxy.mjs";
 import { token } from "../lib/token.mjs";
 import { shows } from "../lib/visit.mjs";
-import { startBalancer } from "../network/balancer.mjs";
-import { all, Deployment } from "../network/deployment.mjs";
 
 /** Each node is the only one of its region. */
 const RELEASES = ["current", "older", "newer"];
@@ -30,14 +30,14 @@ async function start(ctx) {
  * Opens a path with a cold cache, through a load balancer of its own.
  * @param {object} ctx
  * @param {string} path
- * @param {(request: object) => string | number | null} choose a release, or what else startBalancer accepts
+ * @param {(request: object) => string | number | null} choose a release, or what else startHTTPProxy accepts
  * @param {object} [options] of open; firefox is a browser to use instead of Chromium
  */
 async function visit(ctx, path, choose, { firefox, ...options } = {}) {
   const { deployment } = ctx;
-  const port = await startBalancer(ctx, (request) => {
+  const port = await startHTTPProxy(ctx, (request) => {
     const choice = choose(request);
-    return deployment.served.nodes[choice]?.http ?? choice;
+    return deployment.nodes[choice]?.http ?? choice;
   });
   // Loopback is a secure origin.
   const origin = `http://127.0.0.1:${await deployment.network.serve(firefox ? "firefox" : "chromium", port)}`;
@@ -73,11 +73,11 @@ async function meet(ctx, pathOf, releases) {
 }
 
 const roomPath = (ctx, name = "visitor") =>
-  `/#${new URLSearchParams({ room: ctx.room, token: token(ctx.room, name, {}, ctx.deployment.served.key) })}`;
+  `/#${new URLSearchParams({ room: ctx.room, token: token(ctx.room, name, {}, ctx.deployment.key) })}`;
 
 /** Compares every file that the older release's HTML names. */
 async function compareFiles(ctx) {
-  const { older, current } = ctx.deployment.served.nodes;
+  const { older, current } = ctx.deployment.nodes;
   const text = async (url) => (await fetch(url, { headers: { accept: "text/html" } })).text();
   for (const [port, path] of [["http", "/r/room"], ["http", "/m/"], ["admin", "/"]]) {
     const urls = (await text(older[port] + path)).match(/(?<="|&#34;)\/(m\/assets|assets|console)\/[^"&]+/g);

@@ -4,21 +4,16 @@ import { existsSync } from "node:fs";
 import { mkdir, readFile, rmdir, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
+import { ADMIN_PORT } from "../lib/addresses.mjs";
 import { launch, open } from "../lib/browser.mjs";
 import { until } from "../lib/check.mjs";
-import { Served } from "../lib/served.mjs";
-import { site } from "../lib/site.mjs";
+import { all, Deployment } from "../lib/deployment.mjs";
 import { token } from "../lib/token.mjs";
-import { all } from "../network/deployment.mjs";
-import { Network } from "../network/network.mjs";
 
 /** The region of each participant. Only ada publishes. */
 const PARTICIPANTS = { ada: "paris", blaise: "lyon", chloe: "paris" };
 const REGIONS = ["paris", "lyon"];
 const RTT_MS = 30;
-const SIGNAL_PORT = 7880;
-const GOSSIP_PORT = 7946;
-const ADMIN_PORT = 6789;
 // The kernel's default period for CPU quotas.
 const QUOTA_PERIOD_US = 100_000;
 
@@ -35,39 +30,28 @@ async function joinRoom({ url, credential, publish }) {
 }
 
 export class Stage {
-  #undo = [];
+  #ctx;
   #pages = {};
   #network;
-  #served;
+  #deployment;
 
-  /**
-   * @param {string} binary
-   * @param {string} out the directory for logs and screenshots
-   */
-  constructor(binary, out) {
-    Object.assign(this, { binary, out });
+  /** @param {object} ctx the suite's context, with which everything ends */
+  constructor(ctx) {
+    this.#ctx = ctx;
+    Object.assign(this, { binary: ctx.binary, out: ctx.out });
   }
 
   /** @returns {Promise<void>} */
   async start() {
-    const names = [...REGIONS, ...Object.keys(PARTICIPANTS)];
-    const network = (this.#network = await Network.open(names));
-    this.#undo.push(() => network.close());
-    for (const [i, region] of REGIONS.entries()) {
-      for (const other of names.slice(i + 1)) await network.connect(region, other, { rtt: RTT_MS });
-    }
-    await this.#startNodes();
-    const pages = await site();
-    this.#undo.push(pages.close);
-    for (const name of Object.keys(PARTICIPANTS)) {
-      const url = `http://127.0.0.1:${await network.serve(name, Number(new URL(pages.url).port))}/`;
+    const clientSites = Object.keys(PARTICIPANTS);
+    // IPv4 only, and with the default of region learning.
+    const settings = () => ({ advertise_extra: undefined, region_learning: undefined });
+    this.#deployment = await Deployment.start(this.#ctx, { regions: REGIONS, pathOf: () => ({ rtt: RTT_MS }), clientSites, nat: false, settings });
+    this.#network = this.#deployment.network;
+    for (const name of clientSites) {
+      const url = `http://127.0.0.1:${await this.#network.serve(name, Number(new URL(this.#ctx.site.url).port))}/`;
       this.#pages[name] = await this.#open(name, url);
     }
-  }
-
-  /** @returns {Promise<void>} */
-  async close() {
-    for (const undo of this.#undo.reverse()) await undo();
   }
 
   /**
@@ -78,9 +62,9 @@ export class Stage {
   async join(room) {
     await all(Object.entries(PARTICIPANTS).map(async ([name, region]) => {
       const page = this.#pages[name];
-      const url = `ws://${this.#network.sites[region].ipv4}:${SIGNAL_PORT}?region=${region}`;
+      const url = `${this.#deployment.nodes[region].ws}?region=${region}`;
       await page.reload();
-      await page.evaluate(joinRoom, { url, credential: token(room, name, {}, this.#served.key), publish: name === "ada" });
+      await page.evaluate(joinRoom, { url, credential: token(room, name, {}, this.#deployment.key), publish: name === "ada" });
       if (name !== "ada") await until(`${name} decodes video`, 15, () => page.evaluate(() => document.querySelector("video")?.videoWidth > 0));
     }));
   }
@@ -119,7 +103,7 @@ export class Stage {
    * @returns {Promise<Undo>}
    */
   async limitCPU(region, cores) {
-    const pid = String(this.#served.child(region).pid);
+    const pid = String(this.#deployment.child(region).pid);
     const v1 = existsSync("/sys/fs/cgroup/cpu/cpu.cfs_quota_us");
     const root = v1 ? "/sys/fs/cgroup/cpu" : "/sys/fs/cgroup";
     const [, previous] = (await readFile(`/proc/${pid}/cgroup`, "utf8")).match(v1 ? /\bcpu\b[^:]*:(.*)/ : /^0::(.*)/m);
@@ -166,25 +150,7 @@ export class Stage {
   async #open(name, url, options) {
     const executable = await this.#network.sites[name].launcher(path.join(this.out, `${name}.sh`), process.env.CHROMIUM || "/usr/bin/chromium");
     const browser = await launch({ executable, more: ["--use-fake-device-for-media-stream=fps=15"] });
-    this.#undo.push(() => browser.close());
+    this.#ctx.undo.push(() => browser.close());
     return (await open(browser, name, url, this.out, { watch: false, ...options })).page;
-  }
-
-  async #startNodes() {
-    const { sites } = this.#network;
-    const served = (this.#served = new Served(this.binary, this.out, "", REGIONS, (region) => ({
-      advertise: sites[region].ipv4,
-      seeds: REGIONS.filter((r) => r !== region).map((r) => `${sites[r].ipv4}:${GOSSIP_PORT}`),
-      admin: `127.0.0.1:${ADMIN_PORT}`,
-      ports: {},
-      room: {},
-    })));
-    served.wrap = (region, command) => sites[region].command(...command);
-    for (const region of REGIONS) served.nodes[region] = { http: `http://127.0.0.1:${await this.#network.reach(region, SIGNAL_PORT)}` };
-    this.#undo.push(async () => {
-      await all(served.children.map((child) => served.crash(child.region)));
-      await served.stop();
-    });
-    await served.start(20);
   }
 }

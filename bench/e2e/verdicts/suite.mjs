@@ -74,9 +74,8 @@ async function saveOutput(stage, room, sessions) {
 async function run(ctx, _options, positionals) {
   const unknown = positionals.find((name) => !cases[name]);
   assert(!unknown, `there is no case ${unknown}; choose from ${Object.keys(cases).join(", ")}`);
-  const stage = new Stage(ctx.binary, ctx.out);
+  const stage = new Stage(ctx);
   const views = { search: { view: "sessions" }, networks: { view: "networks" } };
-  ctx.undo.push(() => stage.close());
   await stage.start();
   for (const room of positionals.length > 0 ? positionals : Object.keys(cases)) {
     await holdMeeting(stage, room);

@@ -2,8 +2,8 @@
 // and end, and the console of a cluster with many rooms.
 import { launch, open } from "../lib/browser.mjs";
 import { assert } from "../lib/check.mjs";
+import { Deployment } from "../lib/deployment.mjs";
 import { token } from "../lib/token.mjs";
-import { Deployment } from "../network/deployment.mjs";
 import { measure, painted } from "./timing.mjs";
 
 const REGIONS = ["paris", "lyon", "brest"], CALLERS = 24;
@@ -14,9 +14,9 @@ const REGIONS = ["paris", "lyon", "brest"], CALLERS = 24;
  * @param {object | null} request null is an empty one in protobuf, which LiveKit's server SDK for Python speaks
  * @returns {Promise<ArrayBuffer>}
  */
-async function call({ served }, method, request) {
-  const credential = token("", "backend", { grants: { roomCreate: true }, sip: { admin: true } }, served.key);
-  const response = await fetch(`${served.nodes.paris.http}/twirp/livekit.${method}`, {
+async function call(deployment, method, request) {
+  const credential = token("", "backend", { grants: { roomCreate: true }, sip: { admin: true } }, deployment.key);
+  const response = await fetch(`${deployment.nodes.paris.http}/twirp/livekit.${method}`, {
     method: "POST", body: request ? JSON.stringify(request) : "",
     headers: { "content-type": request ? "application/json" : "application/protobuf", authorization: `Bearer ${credential}` },
   });
@@ -57,7 +57,7 @@ async function openConsole(ctx) {
   const { deployment } = ctx, browser = await launch();
   ctx.undo.push(() => browser.close());
   const add = (i) => call(deployment, "RoomService/CreateRoom", { name: `room-${i}-` });
-  const { page } = await open(browser, "operator", deployment.served.nodes.paris.admin, deployment.out);
+  const { page } = await open(browser, "operator", deployment.nodes.paris.admin, deployment.out);
   for await (const size of grow([500, 5000], add)) {
     await measure(ctx, `opening the console with ${size} rooms`, async () => {
       await page.reload();

@@ -1,7 +1,7 @@
 // A file in the chat, from one browser to one in each other region, on fast lines. One of their nodes has the second copy.
 import { fetchFile, reads, sendFile } from "../lib/chat.mjs";
 import { assert } from "../lib/check.mjs";
-import { Deployment } from "../network/deployment.mjs";
+import { Deployment } from "../lib/deployment.mjs";
 import { timed } from "./timing.mjs";
 
 const REGIONS = ["paris", "lyon", "brest"];

@@ -1,9 +1,9 @@
 // What a host waits for: their list of meetings, and a recording after the end of its meeting.
 import { setTimeout as sleep } from "node:timers/promises";
 import { open } from "../lib/browser.mjs";
-import { signIn, startProvider } from "../lib/provider.mjs";
-import { Deployment } from "../network/deployment.mjs";
+import { Deployment } from "../lib/deployment.mjs";
 import { PORT as PROVIDER_PORT, startProxy } from "../lib/identityproviders.mjs";
+import { signIn, startProvider } from "../lib/provider.mjs";
 import { measure, painted, timed } from "./timing.mjs";
 
 /** The most that meetings.per_user allows. */
@@ -14,7 +14,7 @@ async function start(ctx) {
   let provider;
   const deployment = ctx.deployment = await Deployment.start(ctx, {
     regions: REGIONS, clientSites: ["chromium"], pathOf: () => ({ rtt: 10 }),
-    async settings(network) {
+    async settings({ network }) {
       if (!provider) {
         const proxy = { url: await startProxy(ctx, network), port: PROVIDER_PORT };
         provider = await startProvider([`http://${network.sites.paris.ipv4}:7880`], { proxy });
@@ -23,7 +23,7 @@ async function start(ctx) {
       return { meetings: { oidc: provider.oidc, per_user: MEETING_LIMIT } };
     },
   });
-  ctx.home = `${deployment.served.nodes.paris.page}/m/`;
+  ctx.home = `${deployment.nodes.paris.page}/m/`;
   const view = await open(await deployment.chromium(), "host", ctx.home, deployment.out, { ignoreHTTPSErrors: true });
   ctx.guests.push({ view });
   ctx.host = view.page;
@@ -57,7 +57,7 @@ async function listMeetings(ctx) {
   for (const size of [MEETING_LIMIT / 10, MEETING_LIMIT]) {
     // Each node allows an owner one change a second.
     for (let i = 0; count < size; i++) {
-      const node = ctx.deployment.served.nodes[REGIONS[i % REGIONS.length]], body = JSON.stringify({ title: `Committee ${count}` });
+      const node = ctx.deployment.nodes[REGIONS[i % REGIONS.length]], body = JSON.stringify({ title: `Committee ${count}` });
       if ((await fetch(`${node.http}/m/api/meetings`, { method: "POST", headers, body })).ok) count++;
       else await sleep(300);
     }

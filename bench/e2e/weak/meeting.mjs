@@ -2,12 +2,14 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { interfaceAddress } from "../lib/addresses.mjs";
 import { BuiltInPage } from "../lib/builtin.mjs";
-import { interfaceAddress } from "../lib/served.mjs";
+import { unwind } from "../lib/check.mjs";
+import { Deployment } from "../lib/deployment.mjs";
 import { token } from "../lib/token.mjs";
 import { audioLatency, growth, quality, recovered, stalled, videoLatency } from "./figures.mjs";
 import { Link } from "./link.mjs";
-import { startNodes } from "./nodes.mjs";
+import { relayBetweenNodes } from "./nodelink.mjs";
 import { phases } from "./phases.mjs";
 
 export const CAMERA = { width: 960, height: 540, frameRate: 20 };
@@ -70,7 +72,7 @@ export class Meeting {
   #viewer = new Participant();
   #links = {};
   #periods = [];
-  #nodes;
+  #undo = [];
   #clean;
 
   /**
@@ -90,9 +92,8 @@ export class Meeting {
    * @returns {Promise<void>}
    */
   async start() {
-    const { browsers, pageURL, server, maille, out } = this.setup;
-    if (this.twoNodes) this.#nodes = await startNodes({ maille, out: path.join(out, this.id), link: this.#links.nodes });
-    const { urls, key } = this.#nodes ?? { urls: [server.url, server.url], key: server.key };
+    const { browsers, pageURL, server } = this.setup;
+    const { urls, key } = this.twoNodes ? await this.#startTwoNodes() : { urls: [server.url, server.url], key: server.key };
     const room = `weak-${this.id}-${Date.now()}`;
     const join = async (participant, name, url, options) => {
       if (this.client === "page") return participant.enter(browsers[name], url, this.#links[name], name, token(room, name, {}, key));
@@ -144,8 +145,19 @@ export class Meeting {
     const record = { phases: this.#periods, frames: this.#viewer.frames, publisher: this.#publisher.series, viewer: this.#viewer.series };
     writeFileSync(path.join(this.setup.out, `${this.id}.json`), JSON.stringify(record));
     await Promise.all([this.#publisher.leave(), this.#viewer.leave()]);
-    await this.#nodes?.stop();
+    await unwind(this.#undo);
     for (const link of Object.values(this.#links)) link.close();
+  }
+
+  async #startTwoNodes() {
+    const ctx = { binary: this.setup.maille, out: this.setup.out, room: this.id, undo: this.#undo };
+    const { nodes, key, out } = await Deployment.start(ctx, { ...await relayBetweenNodes(ctx, this.#links.nodes), kill: true });
+    ctx.undo.push(async () => {
+      for (const { region, admin } of Object.values(nodes)) {
+        writeFileSync(path.join(out, `${region}.metrics`), await fetch(`${admin}/metrics`).then((r) => r.text(), String));
+      }
+    });
+    return { urls: Object.values(nodes).map(({ ws, region }) => `${ws}?region=${region}`), key };
   }
 
   #impair({ hop, up, down }) {

@@ -1,15 +1,11 @@
 // The server under test: maille or livekit-server started from a binary, or one that already runs.
 import { randomBytes } from "node:crypto";
 import path from "node:path";
+import { unwind } from "../lib/check.mjs";
+import { Deployment } from "../lib/deployment.mjs";
 import { NodeProcess } from "../lib/nodeprocess.mjs";
 
 /** @typedef {{url: string, key: {name: string, secret: string}, stop: () => Promise<unknown>}} Server */
-
-async function launch(binary, args, out, url, readyPath, key) {
-  const child = new NodeProcess([binary, ...args], path.join(out, "server.log"));
-  await child.ready([url.replace("ws", "http") + readyPath], 30);
-  return { url, key, stop: () => child.kill("SIGKILL") };
-}
 
 /**
  * @param {{maille?: string, livekit?: string, url?: string, key?: string, secret?: string, out: string}} options
@@ -17,7 +13,11 @@ async function launch(binary, args, out, url, readyPath, key) {
  */
 export async function startServer({ maille, livekit, url, key, secret, out }) {
   if (url) return { url, key: { name: key, secret }, stop: async () => {} };
-  if (!livekit) return launch(maille, ["dev", "--regions", "paris"], out, "ws://127.0.0.1:7880", "/readyz", { name: "devkey", secret: "secret" });
+  if (!livekit) {
+    const ctx = { binary: maille, out, room: "server", undo: [] };
+    const deployment = await Deployment.start(ctx, { dev: [], regions: ["paris"], kill: true });
+    return { url: deployment.nodes.paris.ws, key: deployment.key, stop: () => unwind(ctx.undo) };
+  }
   const own = { name: "weak", secret: randomBytes(24).toString("hex") };
   const config = {
     port: 7980,
@@ -28,5 +28,7 @@ export async function startServer({ maille, livekit, url, key, secret, out }) {
       ips: { includes: ["127.0.0.1/32"] }, // every address that it listens on is advertised as node_ip
     },
   };
-  return launch(livekit, ["--config-body", JSON.stringify(config)], out, "ws://127.0.0.1:7980", "/", own);
+  const child = new NodeProcess([livekit, "--config-body", JSON.stringify(config)], path.join(out, "server.log"));
+  await child.ready(["http://127.0.0.1:7980/"], 30);
+  return { url: "ws://127.0.0.1:7980", key: own, stop: () => child.kill("SIGKILL") };
 }

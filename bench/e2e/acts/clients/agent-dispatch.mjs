@@ -2,8 +2,8 @@
 // the job, joins with the token of the job, hears a microphone and publishes what was said. Here the worker
 // is a page that speaks the protocol of LiveKit's agent workers in JSON, and what is said is a tone.
 import { AgentDispatchClient } from "livekit-server-sdk";
+import { nodes } from "../../lib/addresses.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
 import { Person } from "../../lib/people.mjs";
 import { token } from "../../lib/token.mjs";
 

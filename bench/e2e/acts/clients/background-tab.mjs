@@ -1,8 +1,8 @@
 // The built-in page's recording notice, and the page in a background tab.
 import { DirectFileOutput, EgressClient, RoomServiceClient, TrackType } from "livekit-server-sdk";
+import { nodes } from "../../lib/addresses.mjs";
 import { launchWithTabs } from "../../lib/browser.mjs";
 import { until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
 import { Person } from "../../lib/people.mjs";
 
 const egress = new EgressClient(nodes.marseille.http, "devkey", "secret");

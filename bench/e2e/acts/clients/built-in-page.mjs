@@ -1,7 +1,7 @@
 import path from "node:path";
+import { nodes } from "../../lib/addresses.mjs";
 import { open } from "../../lib/browser.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
 import { Person } from "../../lib/people.mjs";
 
 // Two people without any client of their own: the page that the nodes serve.

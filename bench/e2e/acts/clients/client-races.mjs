@@ -1,6 +1,6 @@
 // Pages that do things twice, or leave before they have begun.
+import { nodes } from "../../lib/addresses.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
 import { Person } from "../../lib/people.mjs";
 import { token } from "../../lib/token.mjs";
 

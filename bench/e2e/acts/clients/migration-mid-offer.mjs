@@ -1,7 +1,7 @@
 // A client with two peer connections migrates while it is still answering an offer that added m-lines. This happens
 // during a drain, because each participant who moves causes an offer to the others.
+import { nodes } from "../../lib/addresses.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
 import { Person } from "../../lib/people.mjs";
 
 /**

@@ -1,31 +1,23 @@
 // An application that has not updated livekit-client (livekit-client-old in package.json) meets a current client.
-import { once } from "node:events";
-import net from "node:net";
-import { pipeline } from "node:stream";
+import { forward } from "../../lib/balancer.mjs";
 import { assert, until } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { pairs, Person } from "../../lib/people.mjs";
-import { Served } from "../../lib/served.mjs";
 import { file, site } from "../../lib/site.mjs";
 import { framesFlow } from "../network/https-acme.mjs";
 
 /** Starts a load balancer that prefers Lyon, and returns its URL. The old SDK cannot name a region: it supports no query in the URL. */
 async function loadBalancer(ctx) {
-  const server = net.createServer((client) => {
-    const { hostname, port } = new URL(ctx.served.nodes[ctx.served.child("lyon") ? "lyon" : "paris"].http);
-    pipeline(client, net.connect(Number(port), hostname), client, () => client.destroy());
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
+  const server = await forward(() => new URL(ctx.deployment.nodes[ctx.deployment.child("lyon") ? "lyon" : "paris"].http));
   ctx.undo.push(async () => server.close());
   return `ws://127.0.0.1:${server.address().port}`;
 }
 
 async function join(ctx) {
-  const served = (ctx.served = new Served(ctx.binary, ctx.out, "127.0.0.1", ["paris", "lyon", "marseille"], () => ({ drain_s: 1 })));
-  ctx.undo.push(() => served.stop());
-  await served.start(40);
+  const deployment = (ctx.deployment = await Deployment.start(ctx, { settings: () => ({ drain_s: 1 }) }));
   const oldSite = await site({ "/livekit-client.umd.js": file("node_modules/livekit-client-old/dist/livekit-client.umd.js") });
   ctx.undo.push(async () => oldSite.close());
-  const { key, nodes } = served;
+  const { key, nodes } = deployment;
   ctx.people.old = await Person.enter({ ...ctx, key, site: oldSite }, ctx.room, { name: "old", url: await loadBalancer(ctx) });
   ctx.people.current = await Person.enter({ ...ctx, key }, ctx.room, { name: "current", url: nodes.marseille.ws });
   const versions = await Promise.all(Object.values(ctx.people).map((p) => p.do(5, () => window.LivekitClient.version)));
@@ -50,7 +42,7 @@ async function failover(ctx) {
   const region = await old.do(5, (c) => c.room.engine.latestJoinResponse.serverInfo.region);
   assert(region === "lyon", `the old client was placed in ${region}`);
   const mark = await old.mark();
-  await ctx.served.crash(region);
+  await ctx.deployment.crash(region);
   await old.reconnected(mark);
   await exchange(ctx, "after the failover");
   assert((await old.do(5, (c) => c.room.localParticipant.sid)) === old.joined.sid, "the old client rejoined instead of resuming");

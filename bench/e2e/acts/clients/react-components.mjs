@@ -2,9 +2,9 @@
 // VP9, adaptive stream and dynacast on, each person in another region.
 import path from "node:path";
 import { build } from "esbuild";
-import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
+import { nodes } from "../../lib/addresses.mjs";
 import { open } from "../../lib/browser.mjs";
+import { assert, until } from "../../lib/check.mjs";
 import { Person } from "../../lib/people.mjs";
 import { file, site } from "../../lib/site.mjs";
 import { token } from "../../lib/token.mjs";

@@ -1,7 +1,8 @@
 // Connections that break, in every way the SDK can rehearse: two at once, one with a
 // single peer connection and one with two, while another looks on.
+import { nodes } from "../../lib/addresses.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
+import { showRoom } from "../../lib/cli.mjs";
 import { others, Person } from "../../lib/people.mjs";
 import { standing } from "../../lib/standing.mjs";
 
@@ -53,7 +54,7 @@ async function flows(person, from) {
 
 /** The node that has somebody. */
 const home = async (ctx, name) =>
-  (await ctx.cluster.room(ctx.room)).nodes.find((n) => n.participants?.some((p) => p.identity === name))?.node;
+  (await showRoom(ctx)).nodes.find((n) => n.participants?.some((p) => p.identity === name))?.node;
 
 /** What both sides call themselves on each connection; an ICE restart changes it. */
 const credentials = (c) => {

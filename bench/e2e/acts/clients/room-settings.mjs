@@ -1,24 +1,22 @@
 // Settings that change what the SDK does: room.enabled_codecs and room.auto_create.
 import { assert, until } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { Person } from "../../lib/people.mjs";
-import { Served } from "../../lib/served.mjs";
 import { token } from "../../lib/token.mjs";
 
 async function start(ctx) {
   const room = { auto_create: false, enabled_codecs: ["audio/opus", "video/vp8"] };
-  const served = new Served(ctx.binary, ctx.out, "127.0.0.1", ["paris"], () => ({ room }));
-  ctx.undo.push(() => served.stop());
-  await served.start(20);
-  ctx.served = served;
+  const deployment = await Deployment.start(ctx, { regions: ["paris"], settings: () => ({ room }) });
+  ctx.deployment = deployment;
   // Until the node has elected itself, it answers 503.
   await until("an unknown room gets 404", 10, async () => {
-    const { status } = await fetch(`${served.nodes.paris.http}/rtc/validate?access_token=${token("unknown", "eve", {}, served.key)}`);
+    const { status } = await fetch(`${deployment.nodes.paris.http}/rtc/validate?access_token=${token("unknown", "eve", {}, deployment.key)}`);
     return status === 404 || status;
   });
 }
 
 async function unknownRoom(ctx) {
-  const { key, nodes } = ctx.served;
+  const { key, nodes } = ctx.deployment;
   const eve = await Person.open(ctx, { name: "eve", url: nodes.paris.ws });
   ctx.undo.push(() => eve.close());
   const connect = (_, url, jwt) => new window.LivekitClient.Room().connect(url, jwt).then(() => "connected", (err) => `${err.reasonName}: ${err.message}`);
@@ -27,7 +25,7 @@ async function unknownRoom(ctx) {
 }
 
 async function fallback(ctx) {
-  const { key, nodes } = ctx.served;
+  const { key, nodes } = ctx.deployment;
   const created = await fetch(`${nodes.paris.http}/twirp/livekit.RoomService/CreateRoom`, {
     method: "POST",
     headers: { "Content-Type": "application/json", Authorization: `Bearer ${token(ctx.room, "backend", { grants: { roomCreate: true } }, key)}` },

@@ -1,7 +1,8 @@
 // End-to-end encryption with the SDK's own worker: who has the key sees, hears and
 // reads; who has another one, or none, does not, and the nodes pass it all untouched.
+import { nodes } from "../../lib/addresses.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
+import { cli } from "../../lib/cli.mjs";
 import { Person } from "../../lib/people.mjs";
 
 const rgb = [30, 200, 30];
@@ -76,10 +77,10 @@ async function drain(ctx) {
   await alice.ask(15, "paint", rgb, 640, 360, { videoCodec: "vp9", scalabilityMode: "L3T3_KEY", backupCodec: false });
   await bobDecodes("at first");
   for (const node of ["paris", "lyon"]) {
-    ctx.undo.push(() => ctx.cluster.cli("node", "undrain", node));
-    await ctx.cluster.cli("node", "drain", node, "--wait");
+    ctx.undo.push(() => cli(ctx.binary, "node", "undrain", node));
+    await cli(ctx.binary, "node", "drain", node, "--wait");
     await bobDecodes(`after the drain of ${node}`);
-    await ctx.cluster.cli("node", "undrain", node);
+    await cli(ctx.binary, "node", "undrain", node);
   }
   assert((await sessions()).join() === sids.join(), "a drain ended a session");
   assert(!near(await eve.ask(5, "colour", "alice")), "eve sees alice without the key");

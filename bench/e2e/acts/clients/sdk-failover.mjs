@@ -2,14 +2,14 @@
 // The newest Python SDK negotiates its data channels, whereas the one that livekit-agents pins opens them in-band.
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Balancer, Frontend } from "../../bursts/balancer.mjs";
+import { Balancer, Frontend } from "../../lib/balancer.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { cli } from "../../lib/cluster.mjs";
+import { cli } from "../../lib/cli.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { start } from "../../lib/program.mjs";
 import { nodeParticipant, python } from "../../lib/sdks.mjs";
 import { file } from "../../lib/site.mjs";
 import { token } from "../../lib/token.mjs";
-import { Deployment } from "../../network/deployment.mjs";
 
 const REGIONS = ["lyon", "paris", "marseille"];
 const [VICTIM, STABLE] = REGIONS;
@@ -35,12 +35,12 @@ class Call {
   }
 
   async join(ctx, room) {
-    const { network, served } = ctx.deployment;
+    const { deployment } = ctx, { network } = deployment;
     for (const name of this.everyone) {
       const frontend = Object.assign(new Frontend(), { entry: name === "observer" ? STABLE : VICTIM });
       const port = await network.serve(STABLE, await frontend.listen(ctx.balancer, true));
       const url = `ws://${network.sites[STABLE].ipv4}:${port}?region=${frontend.entry}`;
-      const [program, ...args] = network.sites.bots.command(...COMMANDS[name](), url, token(room, name, {}, served.key));
+      const [program, ...args] = network.sites.bots.command(...COMMANDS[name](), url, token(room, name, {}, deployment.key));
       const child = this.children[name] = start(ctx, `${room}-${name}`, program, args);
       createInterface(child.stdout).on("line", (line) => line.startsWith('{"kind"') && this.events.push({ name, ...JSON.parse(line) }));
     }
@@ -80,7 +80,7 @@ async function deploy(ctx) {
   const settings = async () => ({ capacity: { overload: "serve" }, room: { loudest: 0 } });
   const pathOf = () => ({ rtt: 10 });
   ctx.deployment = await Deployment.start(ctx, { regions: REGIONS, pathOf, clientSites: ["bots"], settings });
-  ctx.balancer = new Balancer(REGIONS.map((region) => ctx.deployment.served.nodes[region]));
+  ctx.balancer = new Balancer(REGIONS.map((region) => ctx.deployment.nodes[region]));
   ctx.undo.push(() => ctx.balancer.close());
 }
 
@@ -88,9 +88,9 @@ function admin({ binary, deployment }, ...args) {
   return cli(...deployment.network.sites[VICTIM].command(binary, ...args));
 }
 
-async function restart({ deployment: { served } }) {
-  await served.crash(VICTIM);
-  await served.restart(VICTIM);
+async function restart({ deployment }) {
+  await deployment.crash(VICTIM);
+  await deployment.restart(VICTIM);
 }
 
 /** Returns a case in which the victim fails while the Python participants are muted. */
@@ -126,7 +126,7 @@ const survive = (fault, { fail, heal, unmuteMeanwhile = false, movers = ["newest
   }
 };
 
-const signal = (name) => (ctx) => void ctx.deployment.served.child(VICTIM).kill(name);
+const signal = (name) => (ctx) => void ctx.deployment.child(VICTIM).kill(name);
 
 export default [
   { name: "three nodes start", seconds: 60, vital: true, run: deploy },

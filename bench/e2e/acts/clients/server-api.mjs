@@ -1,8 +1,8 @@
 // What a back end does to a meeting through the server API, with LiveKit's own SDK for it, as La
 // Suite Meet does: every call goes to Marseille, and nobody of the room is there.
 import { DataPacket_Kind, RoomServiceClient } from "livekit-server-sdk";
+import { nodes } from "../../lib/addresses.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
 import { Person } from "../../lib/people.mjs";
 
 const key = ["devkey", "secret"];

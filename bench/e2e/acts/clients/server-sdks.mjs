@@ -7,10 +7,10 @@ import path from "node:path";
 import readline from "node:readline";
 import { AgentDispatchClient } from "livekit-server-sdk";
 import { assert, until, within } from "../../lib/check.mjs";
-import { cli } from "../../lib/cluster.mjs";
+import { cli } from "../../lib/cli.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { Person } from "../../lib/people.mjs";
 import { python } from "../../lib/sdks.mjs";
-import { Served } from "../../lib/served.mjs";
 import { file } from "../../lib/site.mjs";
 import { standing } from "../../lib/standing.mjs";
 
@@ -94,12 +94,12 @@ async function start(ctx) {
   await new Promise((done) => backEnd.listen(0, "127.0.0.1", done));
   ctx.undo.push(() => new Promise((done) => backEnd.close(done)));
   ctx.hear = () => {};
-  const served = new Served(ctx.binary, ctx.out, "127.0.0.1", ["paris", "lyon", "marseille"], (region) => ({
-    webhook: { urls: [`http://127.0.0.1:${backEnd.address().port}/`] }, record: { dir: path.join(ctx.out, `recordings-${region}`) },
-  }));
-  ctx.undo.push(() => served.stop());
-  await served.start(40);
-  ctx.served = served;
+  const deployment = await Deployment.start(ctx, {
+    settings: ({ region }) => ({
+      webhook: { urls: [`http://127.0.0.1:${backEnd.address().port}/`] }, record: { dir: path.join(ctx.out, `recordings-${region}`) },
+    }),
+  });
+  ctx.deployment = deployment;
 }
 
 const show = async (ctx, ...args) => JSON.parse(await cli(ctx.binary, ...args, "--json"));
@@ -107,12 +107,12 @@ const show = async (ctx, ...args) => JSON.parse(await cli(ctx.binary, ...args, "
 /** Whom to call, and where people join: two nodes that are not the leader. */
 async function followers(ctx) {
   const { leader } = await show(ctx, "status");
-  return ctx.served.regions.filter((region) => region !== leader);
+  return ctx.deployment.regions.filter((region) => region !== leader);
 }
 
 /** A program with an SDK that calls the node of a region. */
 function program(ctx, region, command, ...args) {
-  const { key, nodes } = ctx.served;
+  const { key, nodes } = ctx.deployment;
   const env = { ...process.env, LIVEKIT_URL: nodes[region].ws, LIVEKIT_API_KEY: key.name, LIVEKIT_API_SECRET: key.secret };
   const child = spawn(command, args, { env, stdio: ["pipe", "pipe", "pipe"] });
   child.stdin.on("error", () => {}); // it has ended
@@ -134,7 +134,7 @@ async function calls(ctx, language, command, script) {
   for await (const line of readline.createInterface({ input: back.stdout })) {
     const [step, got] = JSON.parse(line);
     if (step === "token") {
-      ada = await Person.open(ctx, { name: `ada-${language}`, url: ctx.served.nodes[home].ws, region: home });
+      ada = await Person.open(ctx, { name: `ada-${language}`, url: ctx.deployment.nodes[home].ws, region: home });
       ctx.people[name] = ada;
       await ada.join(got, { publish: false });
       const serving = (await show(ctx, "room", "show", name)).room.serving.flatMap((s) => s.nodes);
@@ -166,7 +166,7 @@ async function agent(ctx) {
   const [called, home] = await followers(ctx);
   const worker = program(ctx, called, python("agents"), file("sdk/agent.py"), "start");
   worker.stdout.on("data", (text) => (worker.errors += text));
-  const { key, nodes } = ctx.served;
+  const { key, nodes } = ctx.deployment;
   const ada = await Person.enter({ ...ctx, key }, ctx.room, { name: "ada", url: nodes[home].ws, region: home }, { publish: false });
   ctx.people.ada = ada;
   await ada.ask(10, "microphone", true);

@@ -1,7 +1,7 @@
 // Features that livekit-client enables only if the server announces a recent protocol or version, and the AV1 layers
 // that depend on what the client negotiates.
+import { nodes } from "../../lib/addresses.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
 import { Person } from "../../lib/people.mjs";
 import { token } from "../../lib/token.mjs";
 

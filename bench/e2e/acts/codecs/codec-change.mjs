@@ -1,11 +1,11 @@
 // When a video changes its codec, and what viewers notice. No case runs Safari: the iPhone is Chromium with its
 // User-Agent, and a failing decoder is a real one that is fed noise.
 import { setTimeout as sleep } from "node:timers/promises";
-import { inBackground } from "../../lib/pageactions.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { Playback } from "../../lib/playback.mjs";
-import { all } from "../../network/deployment.mjs";
+import { all } from "../../lib/deployment.mjs";
 import { openOffice, PATH } from "../../lib/meetingservice.mjs";
+import { inBackground } from "../../lib/pageactions.mjs";
+import { Playback } from "../../lib/playback.mjs";
 
 const FALLBACK_LIMIT_MS = 3000, FIRST_FRAME_LIMIT_MS = 1500, FREEZE_LIMIT_MS = 500;
 /** Long enough for several verdicts about a decoder. */

@@ -1,6 +1,6 @@
 // Codec features that matrix.mjs does not cover, through one and two peer connections.
+import { nodes } from "../../lib/addresses.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
 import { Person } from "../../lib/people.mjs";
 
 const near = (got, want, by = 70) => got?.every((v, i) => Math.abs(v - want[i]) < by);

@@ -7,9 +7,9 @@ import os from "node:os";
 import path from "node:path";
 import { promisify } from "node:util";
 import { assert, Skip, until } from "../../lib/check.mjs";
+import { all, Deployment } from "../../lib/deployment.mjs";
 import { Playback } from "../../lib/playback.mjs";
 import { standing } from "../../lib/standing.mjs";
-import { all, Deployment } from "../../network/deployment.mjs";
 
 // About twice the longest stalls on an idle machine; the report has the measured times.
 const STALL_LIMIT_MS = 2500;
@@ -59,7 +59,7 @@ async function meet(ctx, { codec, oneNode, from, to }) {
     ...to.map((kind, i) => enter(kind, kind, oneNode || i === 0 ? VICTIM : BYSTANDER)),
   ]);
   const observe = (source) => Promise.all(subscribers.map((s) => Playback.observe(s, publisher.name, source)));
-  return { served: deployment.served, publisher, observe, height };
+  return { deployment, publisher, observe, height };
 }
 
 /** Runs a step for all playbacks concurrently, checks their stalls meanwhile, and reports the figures. */
@@ -87,9 +87,9 @@ async function switchTo(playback, quality, wanted) {
 }
 
 /** Kills the victim, and checks that playback continues in the wanted size. */
-async function failover(ctx, served, playbacks, wanted) {
+async function failover(ctx, deployment, playbacks, wanted) {
   const revoke = standing.allow({ reconnects: Object.values(ctx.people).filter((p) => p.region === VICTIM).map((p) => p.name) });
-  await served.crash(VICTIM);
+  await deployment.crash(VICTIM);
   const killed = Date.now();
   await phase(ctx, "node killed", playbacks, FAILOVER_STALL_LIMIT_MS, async (playback) => {
     await until(`${playback.subscriber.name} is connected`, 10, () => playback.subscriber.ask(5, "connected"));
@@ -102,15 +102,15 @@ async function failover(ctx, served, playbacks, wanted) {
 }
 
 /** Video also returns when a node gives up on a stream and has its publisher reconnect, which is the last resort. */
-async function assertStreamsIdentified(served) {
+async function assertStreamsIdentified(deployment) {
   for (const region of [ENTRY, BYSTANDER]) {
-    const log = await readFile(path.join(served.out, `maille-${region}.log`), "utf8");
-    assert(!log.includes("belongs to no known track"), `${region} could not identify a stream; see its log in ${served.out}`);
+    const log = await readFile(path.join(deployment.out, `maille-${region}.log`), "utf8");
+    assert(!log.includes("belongs to no known track"), `${region} could not identify a stream; see its log in ${deployment.out}`);
   }
 }
 
 async function cell(ctx, options) {
-  const { served, publisher, observe } = await meet(ctx, options);
+  const { deployment, publisher, observe } = await meet(ctx, options);
   const playbacks = await observe("camera");
   await Promise.all(["camera", "microphone"].map((device) => publisher.ask(15, device, true)));
 
@@ -132,13 +132,13 @@ async function cell(ctx, options) {
   });
 
   // Firefox reconnects instead of resuming, and may then capture in a larger size.
-  await failover(ctx, served, playbacks, (height) => height >= full);
-  await assertStreamsIdentified(served);
+  await failover(ctx, deployment, playbacks, (height) => height >= full);
+  await assertStreamsIdentified(deployment);
 }
 
 /** Streams that are silent during the failover start again later, without naming themselves. */
 async function silentStreams(ctx) {
-  const { served, publisher, observe, height: full } = await meet(ctx, { codec: "vp8", oneNode: true, from: "chromium-1pc", to: ["chromium-1pc", "chromium-2pc"] });
+  const { deployment, publisher, observe, height: full } = await meet(ctx, { codec: "vp8", oneNode: true, from: "chromium-1pc", to: ["chromium-1pc", "chromium-2pc"] });
   const [cameras, screens] = [await observe("camera"), await observe("screen_share")];
   await publisher.ask(15, "camera", true);
   await publisher.ask(15, "paint", [220, 30, 30], 1280, 720, { source: "screen_share", fps: FPS });
@@ -155,7 +155,7 @@ async function silentStreams(ctx) {
 
   // The subscribers finish their resume first, and then do not repeat their requests for the low layer.
   await publisher.do(5, (client) => void (client.room.options.reconnectPolicy.nextRetryDelayInMs = () => 1500));
-  await failover(ctx, served, screens, (height) => height < 720);
+  await failover(ctx, deployment, screens, (height) => height < 720);
   for (const { subscriber } of cameras) {
     await until(`${subscriber.name} knows that the camera is muted`, 5, async () => (await subscriber.received())["publisher/camera"]?.muted);
   }
@@ -164,7 +164,7 @@ async function silentStreams(ctx) {
     ...cameras.map((playback) => playback.advances("decoded", FPS, (height) => height === full)),
     ...screens.map((playback) => switchTo(playback, "HIGH", (height) => height === 720)),
   ]);
-  await assertStreamsIdentified(served);
+  await assertStreamsIdentified(deployment);
 }
 
 // Each codec is published through one and through two peer connections, and loses its node once with the whole meeting on

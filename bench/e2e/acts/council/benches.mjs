@@ -18,7 +18,7 @@ export async function openBenches(ctx, chamber) {
   let count = 0;
   /** @returns {Promise<Backbencher>} */
   return async (name) => {
-    const region = count++ % 2 ? second : third, node = deployment.served.nodes[region];
+    const region = count++ % 2 ? second : third, node = deployment.nodes[region];
     let { pass } = await knock(chamber, region, "open", name);
     async function request(method, route, body) {
       const response = await fetch(`${node.http}/m/api/meetings/${id}/${route}`,

@@ -4,10 +4,10 @@ import { DESKTOP, KeyboardUser } from "../../lib/accessibility.mjs";
 import { Baresip } from "../../lib/baresip.mjs";
 import { open } from "../../lib/browser.mjs";
 import { until } from "../../lib/check.mjs";
-import { cli } from "../../lib/cluster.mjs";
+import { cli } from "../../lib/cli.mjs";
+import { openOffice } from "../../lib/meetingservice.mjs";
 import { Person } from "../../lib/people.mjs";
 import { need } from "../../lib/program.mjs";
-import { openOffice } from "../../lib/meetingservice.mjs";
 import { SENTENCE, breathlessMicrophone } from "../timings/group-move.mjs";
 
 const REGIONS = ["paris", "lyon", "brest"], DIAL_IN = "+33199001234";
@@ -31,12 +31,12 @@ export async function openChamber(ctx, locale) {
     }),
   });
   const { deployment } = office, findings = new Set();
-  const admin = new URL(deployment.served.nodes.paris.admin).host;
+  const admin = new URL(deployment.nodes.paris.admin).host;
   const { leader } = JSON.parse(await cli(ctx.binary, "status", "--json", "--admin", admin));
   const [second, third] = REGIONS.filter((region) => region !== leader);
   const context = { ...DESKTOP, locale, acceptDownloads: true };
   const keyboard = (view) => new KeyboardUser(view, findings, deployment.out);
-  const settingsURL = (region) => deployment.served.nodes[region].page + office.meeting.host;
+  const settingsURL = (region) => deployment.nodes[region].page + office.meeting.host;
   async function openSettings(region) {
     const view = await open(await deployment.chromium(), "settings", settingsURL(region), deployment.out, context);
     ctx.guests.push({ view });
@@ -50,7 +50,7 @@ export async function openChamber(ctx, locale) {
 /** Asks to join as the page does, and returns the response. */
 export async function knock({ deployment, meeting }, region, route, name) {
   const [, , id, link] = meeting.guest.split("/");
-  const url = `${deployment.served.nodes[region].http}/m/api/meetings/${id}/${route}`;
+  const url = `${deployment.nodes[region].http}/m/api/meetings/${id}/${route}`;
   return (await fetch(url, { method: "POST", body: JSON.stringify({ link, name }) })).json();
 }
 
@@ -79,7 +79,7 @@ export async function convene(ctx, chamber) {
   chamber.firefox = await enter("Firefox", { region: third, browser: "firefox" });
 
   const view = await open(await deployment.chromium(), "Application", deployment.testPage, deployment.out);
-  const url = `${deployment.served.nodes[second].ws}?region=${second}`;
+  const url = `${deployment.nodes[second].ws}?region=${second}`;
   chamber.application = ctx.people.Application = new Person(view, { name: "Application", region: second, url });
   await chamber.application.join((await knock(chamber, second, "join", "Application")).token, { publish: false });
 

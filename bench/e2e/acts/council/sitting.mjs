@@ -121,7 +121,7 @@ async function budget({ chamber }) {
   await castOwn(host, 0);
   for (const id of range(3, 12)) await remote.get(id).vote(0);
 
-  await deployment.served.crash(leader);
+  await deployment.crash(leader);
   await cast(firefox.view.page, 0);
   await host.sees("#poll-turnout", /15\D+41/); // there is a new leader
   phone.press("3");

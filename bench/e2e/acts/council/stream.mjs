@@ -4,8 +4,8 @@ import { readFile, readdir, stat } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
 import { assert, until } from "../../lib/check.mjs";
-import { start } from "../../lib/program.mjs";
 import { shows } from "../../lib/meetingservice.mjs";
+import { start } from "../../lib/program.mjs";
 import { streamServerOf } from "./chamber.mjs";
 
 const KEY = "k3y-0f-th3-c0uncil";

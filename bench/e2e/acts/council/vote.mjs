@@ -4,8 +4,8 @@ import { readFile } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
 import { assert } from "../../lib/check.mjs";
-import { need } from "../../lib/program.mjs";
 import { shows } from "../../lib/meetingservice.mjs";
+import { need } from "../../lib/program.mjs";
 
 /** Casts the first blank ballot on a page, in either browser. */
 export async function cast(page, choice) {
@@ -56,7 +56,7 @@ export async function vote({ chamber }) {
   assert(await placeOfProxy() === place, "the proxy's form has moved");
   await guest.sees("#poll-status", "Absent"); // it names the blank ballot, and confirms nothing below it
 
-  await deployment.served.crash(leader);
+  await deployment.crash(leader);
   await cast(firefox.view.page, 1);
   await guest.press("#polls form [value='0']", "Space");
   await guest.press("#polls form .cast");

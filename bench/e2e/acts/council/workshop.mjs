@@ -1,9 +1,9 @@
 // The council works in two groups.
 import { assert, until } from "../../lib/check.mjs";
-import { all } from "../../network/deployment.mjs";
+import { all } from "../../lib/deployment.mjs";
 import { say, shows } from "../../lib/meetingservice.mjs";
-import { convene, dialKeys, meets } from "./chamber.mjs";
 import { converse, gapsOf } from "../timings/group-move.mjs";
+import { convene, dialKeys, meets } from "./chamber.mjs";
 
 export async function prepare({ chamber }) {
   const user = await chamber.openSettings(chamber.leader);

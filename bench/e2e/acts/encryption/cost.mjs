@@ -1,8 +1,8 @@
 // What encryption costs, against the same meeting without it. The two alternate in one run.
 import { setTimeout as sleep } from "node:timers/promises";
-import { breathlessMicrophone } from "../timings/group-move.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { all } from "../../network/deployment.mjs";
+import { all } from "../../lib/deployment.mjs";
+import { breathlessMicrophone } from "../timings/group-move.mjs";
 import { Rig, converse, deploy, leave, shareKey, timeToHear } from "./rig.mjs";
 
 const ROUNDS = 5;

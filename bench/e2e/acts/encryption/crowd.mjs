@@ -4,8 +4,8 @@ import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { assert, until } from "../../lib/check.mjs";
+import { all } from "../../lib/deployment.mjs";
 import { file } from "../../lib/site.mjs";
-import { all } from "../../network/deployment.mjs";
 import { REGIONS, Rig, deploy, keysOf, leave, longestSilence, perceives, timeToHear } from "./rig.mjs";
 
 const SIZE = 150, RTT = 100, ROUNDS = 5;
@@ -47,7 +47,7 @@ async function start(ctx) {
 
 async function gather(ctx, encrypted) {
   const { deployment, members } = ctx, rig = ctx.rig = await Rig.open(deployment, encrypted);
-  const meeting = { link: rig.meeting.guest, nodes: REGIONS.map((region) => deployment.served.nodes[region]) };
+  const meeting = { link: rig.meeting.guest, nodes: REGIONS.map((region) => deployment.nodes[region]) };
   for (const site of Object.keys(UPLINKS)) await members[site]("join", { ...meeting, prefix: site, count: 1 });
   const speakers = ctx.speakers = [await rig.enter("Ada", { region: "lyon" })];
   speakers.push(await rig.enter("Firefox", { region: "brest", browser: "firefox" }));

@@ -11,10 +11,10 @@ const EVERYWHERE = ["classicalKem", "libraryHybridKem"];
 
 /** Serves the page's modules, and the libraries as a node serves them. */
 async function serveModules(ctx) {
-  const { served } = await deploy(ctx, { regions: ["paris"], clientSites: [] });
+  const deployment = await deploy(ctx, { regions: ["paris"], clientSites: [] });
   const server = createServer(async ({ url }, response) => {
     const source = () => readFile(file(`../../node/web/page/client/encryption/${path.basename(url)}`));
-    const library = async () => (await fetch(served.nodes.paris.http + url)).text();
+    const library = async () => (await fetch(deployment.nodes.paris.http + url)).text();
     response.setHeader("Content-Type", url.endsWith(".js") ? "text/javascript" : "text/html");
     response.end(url.startsWith("/assets/") ? await library() : await source().catch(() => ""));
   });

@@ -5,7 +5,7 @@ import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { address, chatText, fetchFile, reads, sendFile } from "../../lib/chat.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { all } from "../../network/deployment.mjs";
+import { all } from "../../lib/deployment.mjs";
 import { say, shows } from "../../lib/meetingservice.mjs";
 import { Capture } from "./capture.mjs";
 import { hideCodecs, misroute } from "./markers.mjs";
@@ -46,7 +46,7 @@ const join = (encrypted) => async (ctx) => {
 
 /** Returns the chat's files on the nodes' disks. */
 async function storedFiles({ deployment }) {
-  const entries = await readdir(deployment.served.dir, { recursive: true, withFileTypes: true });
+  const entries = await readdir(deployment.dir, { recursive: true, withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile() && entry.parentPath.includes("/attachments"));
   return Promise.all(files.map(({ parentPath, name }) => readFile(path.join(parentPath, name))));
 }
@@ -149,13 +149,13 @@ async function split(ctx) {
 
 const kill = (region) => async (ctx) => {
   const { rig, ada, ben, firefox } = ctx;
-  await rig.deployment.served.crash(region);
+  await rig.deployment.crash(region);
   for (const person of [ada, ben, firefox]) {
     await until(`${person.name} is on another node`, 15, () =>
       person.do(5, (client, lost) => client.connected() && client.session.roster.self.region !== lost, region));
   }
   await works(ctx, [ben, ada, firefox], `without ${region}`);
-  await rig.deployment.served.restart(region);
+  await rig.deployment.restart(region);
 };
 
 async function judge(ctx) {

@@ -1,8 +1,8 @@
 // A host's removal and lock on real pages, and what the others decode through a removal, a drain and the host's departure.
 import { setTimeout as sleep } from "node:timers/promises";
 import { assert, until } from "../../lib/check.mjs";
-import { cli } from "../../lib/cluster.mjs";
-import { all } from "../../network/deployment.mjs";
+import { cli } from "../../lib/cli.mjs";
+import { all } from "../../lib/deployment.mjs";
 import { shows } from "../../lib/meetingservice.mjs";
 import { Rig, converse, deploy, keysOf, leave, longestSilence, perceivedBy, perceives, shareKey } from "./rig.mjs";
 
@@ -82,7 +82,7 @@ async function lock(ctx) {
 }
 
 async function drain(ctx) {
-  const { rig: { deployment }, ada } = ctx, admin = new URL(deployment.served.nodes.lyon.admin).host;
+  const { rig: { deployment }, ada } = ctx, admin = new URL(deployment.nodes.lyon.admin).host;
   await measure(ctx, "a drain", DRAIN_LIMIT, () => cli(ctx.binary, "node", "drain", "lyon", "--wait", "--admin", admin));
   assert(await ada.do(5, ({ session }) => session.roster.self.region !== "lyon"), "Ada has not moved");
 }

@@ -1,8 +1,8 @@
 // A meeting on three nodes whose participants carry markers, with or without end-to-end encryption.
-import { assert, until } from "../../lib/check.mjs";
-import { start } from "../../lib/program.mjs";
-import { Deployment, all } from "../../network/deployment.mjs";
 import { startAudioServer } from "../../lib/audioserver.mjs";
+import { assert, until } from "../../lib/check.mjs";
+import { Deployment, all } from "../../lib/deployment.mjs";
+import { start } from "../../lib/program.mjs";
 import { eavesdrop, useMarkers, watchMarkers } from "./markers.mjs";
 
 export const REGIONS = ["paris", "lyon", "brest"];
@@ -30,9 +30,9 @@ export const deploy = async (ctx, options) => Deployment.start(ctx, {
  * @param {string[]} flags
  * @returns {Promise<void>}
  */
-export function startPageServer({ ctx, network, served, regions }, ...flags) {
-  const nodes = regions.flatMap((region) => ["--node", served.nodes[region].page]);
-  const command = [ctx.binary, "page-server", "--listen", new URL(PAGE_SERVER).host, ...nodes, ...flags];
+export function startPageServer({ ctx, network, nodes, regions }, ...flags) {
+  const nodeFlags = regions.flatMap((region) => ["--node", nodes[region].page]);
+  const command = [ctx.binary, "page-server", "--listen", new URL(PAGE_SERVER).host, ...nodeFlags, ...flags];
   const [program, ...args] = network.sites.chromium.command(...command);
   const server = start(ctx, "page-server", program, args);
   return until("the page server listens", 5, () => server.printed.includes("serving") || server.printed);
@@ -91,7 +91,7 @@ export class Rig {
    */
   async post(route, body) {
     const [, id, host] = this.meeting.host.match(/\/m\/([^/]+)\/.*#host=(.+)/);
-    const send = (to, fields, headers) => fetch(`${this.deployment.served.nodes.paris.http}/m/api/meetings/${id}/${to}`,
+    const send = (to, fields, headers) => fetch(`${this.deployment.nodes.paris.http}/m/api/meetings/${id}/${to}`,
       { method: "POST", body: JSON.stringify(fields), headers });
     this.pass ??= (await (await send("open", { host })).json()).pass;
     const response = await send(route, body, { Authorization: `Bearer ${this.pass}` });

@@ -2,8 +2,8 @@
 import { DESKTOP, KeyboardUser } from "../../lib/accessibility.mjs";
 import { open } from "../../lib/browser.mjs";
 import { assert } from "../../lib/check.mjs";
-import { startProvider } from "../../lib/provider.mjs";
 import { PORT, startProxy } from "../../lib/identityproviders.mjs";
+import { startProvider } from "../../lib/provider.mjs";
 import { PAGE_SERVER, Rig, deploy, leave, shareKey, startPageServer } from "./rig.mjs";
 
 const context = { ...DESKTOP, locale: "fr-FR", ignoreHTTPSErrors: true };
@@ -17,7 +17,7 @@ async function visit(ctx, name, url, beforeLoad) {
 
 async function startServers(ctx) {
   let issuer;
-  async function settings(network) {
+  async function settings({ network }) {
     issuer = await startProxy(ctx, network);
     const { oidc, close } = await startProvider([PAGE_SERVER], { proxy: { url: issuer, port: PORT } });
     ctx.undo.push(close);

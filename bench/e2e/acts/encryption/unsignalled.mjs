@@ -3,10 +3,10 @@
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import path from "node:path";
+import { startAudioServer } from "../../lib/audioserver.mjs";
 import { launchFirefox, open } from "../../lib/browser.mjs";
 import { assert } from "../../lib/check.mjs";
 import { file } from "../../lib/site.mjs";
-import { startAudioServer } from "../../lib/audioserver.mjs";
 import { useMarkers } from "./markers.mjs";
 
 /** What each of the node's offers names on the section that it sends on. */

@@ -3,10 +3,10 @@
 // the audio of CPU time.
 import { setTimeout as sleep } from "node:timers/promises";
 import { download } from "../../../../node/web/page/client/filetransfer.js";
-import { assert } from "../../lib/check.mjs";
-import { Deployment, all } from "../../network/deployment.mjs";
-import { installDevices } from "../../page/devices.mjs";
 import { fetchFile, reads, sendFile } from "../../lib/chat.mjs";
+import { assert } from "../../lib/check.mjs";
+import { Deployment, all } from "../../lib/deployment.mjs";
+import { installDevices } from "../../page/devices.mjs";
 
 const REGIONS = ["paris", "lyon", "brest"], SIZE = 20e6, SCRIPTED_READERS = 28;
 /** Its queue holds 500 ms, as modems' often do. */
@@ -65,7 +65,7 @@ async function start(ctx) {
 /** Joins as a guest without a browser, and returns the part of a FileStore that reads. */
 async function scriptedStore({ deployment, meeting }, index) {
   const [, id, link] = meeting.guest.match(/\/m\/([^/]+)\/(\w+)/);
-  const base = `${deployment.served.nodes[REGIONS[index % REGIONS.length]].http}/m/api/meetings/${id}`;
+  const base = `${deployment.nodes[REGIONS[index % REGIONS.length]].http}/m/api/meetings/${id}`;
   const post = async (route, body, headers) =>
     (await fetch(base + route, { method: "POST", body: JSON.stringify(body), headers })).json();
   const bearer = ({ pass }) => ({ Authorization: `Bearer ${pass}` });

@@ -1,8 +1,9 @@
 // The first minute of a visitor: alone on the page, who brings a guest from another region, and stops a node.
 import path from "node:path";
+import { nodes } from "../../lib/addresses.mjs";
 import { open } from "../../lib/browser.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
+import { cli } from "../../lib/cli.mjs";
 import { Person } from "../../lib/people.mjs";
 
 const tiles = (page) =>
@@ -69,7 +70,7 @@ async function stop(ctx) {
 async function leave(ctx) {
   await ctx.guests[0].view.page.click("#leave");
   await until("the guest leaves with the visitor", 5, async () => {
-    const { rooms = [] } = JSON.parse(await ctx.cluster.cli("status", "--json"));
+    const { rooms = [] } = JSON.parse(await cli(ctx.binary, "status", "--json"));
     return !rooms.some((r) => r.name === ctx.room && r.participants > 0) || rooms;
   });
 }

@@ -1,16 +1,18 @@
 // Firefox as the distribution delivers it: another WebRTC, another set of codecs, no
 // offer in the URL. One keeps two peer connections; a third person is in Chromium.
-import { assert, Skip, until } from "../../lib/check.mjs";
+import { interfaceAddress } from "../../lib/addresses.mjs";
 import { launchFirefox } from "../../lib/browser.mjs";
+import { assert, Skip, until } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { assertHybrid } from "../../lib/keyexchange.mjs";
 import { others, pairs, Person } from "../../lib/people.mjs";
-import { interfaceAddress, Served } from "../../lib/served.mjs";
 
 async function join(ctx) {
-  const served = (ctx.served = new Served(ctx.binary, ctx.out, interfaceAddress(), ["paris", "lyon", "marseille"], () => ({ drain_s: 1 })));
-  ctx.undo.push(() => served.stop());
-  await served.start(40);
-  const { key, nodes } = served;
+  const deployment = (ctx.deployment = await Deployment.start(ctx, {
+    address: interfaceAddress(),
+    settings: () => ({ drain_s: 1 }),
+  }));
+  const { key, nodes } = deployment;
   const firefox = await launchFirefox();
   ctx.undo.push(() => firefox.close());
   ctx.report.figure("second browser", await firefox.version());
@@ -131,7 +133,7 @@ async function ownBackup(ctx) {
   if (!able.includes("H264")) {
     throw new Skip(`this Firefox cannot send H264 (it fetches that codec from the Internet; it has ${[...new Set(able)].join(", ")}), and the SDK lets it publish neither VP9 nor AV1, so there is nothing to back up`);
   }
-  const { key, nodes } = ctx.served;
+  const { key, nodes } = ctx.deployment;
   const old = await Person.enter({ ...ctx, key }, ctx.room, { name: "old", url: nodes.paris.ws, region: "paris" }, { publish: false, only: "video/VP8" });
   try {
     await fanny.do(8, (c) => c.room.localParticipant.unpublishTrack(c.room.localParticipant.getTrackPublication("camera").track).then(() => {}));

@@ -1,9 +1,9 @@
 // The node that has the whole meeting hangs. Gossip drops it before livekit-client notices, and the clients then resume on both
 // other nodes, one of which is the room's standby.
-import { Balancer, Frontend } from "../../bursts/balancer.mjs";
+import { Balancer, Frontend } from "../../lib/balancer.mjs";
 import { assert, until } from "../../lib/check.mjs";
+import { all, Deployment } from "../../lib/deployment.mjs";
 import { others } from "../../lib/people.mjs";
-import { all, Deployment } from "../../network/deployment.mjs";
 
 const [VICTIM, ...SURVIVORS] = ["lyon", "paris", "marseille"];
 const REGIONS = [VICTIM, ...SURVIVORS];
@@ -39,8 +39,8 @@ async function everyTrackPlays(ctx) {
  */
 async function meet(ctx) {
   const deployment = (ctx.deployment = await Deployment.start(ctx, { regions: REGIONS, pathOf, clientSites: ["chromium"] }));
-  const { network, served } = deployment;
-  const balancer = new Balancer(REGIONS.map((region) => served.nodes[region]));
+  const { network } = deployment;
+  const balancer = new Balancer(REGIONS.map((region) => deployment.nodes[region]));
   ctx.undo.push(() => balancer.close());
   for (const [i, [name, client]] of Object.entries(CLIENTS).entries()) {
     const frontend = Object.assign(new Frontend(), { entry: VICTIM });
@@ -63,7 +63,7 @@ async function meet(ctx) {
 async function hang(ctx) {
   const people = Object.values(ctx.people);
   const since = Date.now();
-  ctx.deployment.served.child(VICTIM).kill("SIGSTOP");
+  ctx.deployment.child(VICTIM).kill("SIGSTOP");
   await all(people.map((person) => until(`${person.name} notices`, 2, async () => (await person.seen({ type: "signal reconnecting" })).length > 0)));
   await everyTrackPlays(ctx);
   const took = Date.now() - since;
@@ -78,10 +78,10 @@ async function hang(ctx) {
  * @returns {Promise<void>}
  */
 async function wake(ctx) {
-  const { served } = ctx.deployment;
-  served.child(VICTIM).kill("SIGCONT");
+  const { deployment } = ctx;
+  deployment.child(VICTIM).kill("SIGCONT");
   await until("the node has given up its sessions", 4, async () => {
-    const metrics = await (await fetch(`${served.nodes[VICTIM].admin}/metrics`)).text();
+    const metrics = await (await fetch(`${deployment.nodes[VICTIM].admin}/metrics`)).text();
     const count = metrics.match(/^maille_participants_active\b\S* (.+)/m)[1];
     return count === "0" || count;
   });

@@ -1,6 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import path from "node:path";
 import { assert, until } from "../../lib/check.mjs";
+import { showRoom } from "../../lib/cli.mjs";
 import { cast } from "../../lib/people.mjs";
 
 // protojson writes 64-bit integers as strings and leaves zeroes out.
@@ -9,7 +10,7 @@ const layersOf = (s) => String(s ?? "").split(/[\s,]+/).filter(Boolean);
 
 /** Everyone is on the node of the region they asked for, the proxied one too. */
 async function homes(ctx) {
-  const show = await ctx.cluster.room(ctx.room);
+  const show = await showRoom(ctx);
   await writeFile(path.join(ctx.out, "room.json"), JSON.stringify(show, null, 2));
   assert(!show.unreachable?.length, `room show could not reach ${show.unreachable}`);
   for (const who of cast) {
@@ -36,7 +37,7 @@ const label = ({ track, node, crossing }) => `${track.identity}'s ${track.kind} 
 /** Media crossed QUIC links, and each layer went into a region once. */
 async function once(ctx) {
   await until("every track crosses into the two other regions by QUIC", 15, async () => {
-    const show = await ctx.cluster.room(ctx.room);
+    const show = await showRoom(ctx);
     const out = crossings(show);
     for (const who of cast) {
       for (const kind of ["audio", "video"]) {
@@ -50,7 +51,7 @@ async function once(ctx) {
     }
     return true;
   });
-  const show = await ctx.cluster.room(ctx.room);
+  const show = await showRoom(ctx);
   await writeFile(path.join(ctx.out, "room.json"), JSON.stringify(show, null, 2));
   const out = crossings(show);
   const entries = new Map();
@@ -79,7 +80,7 @@ async function once(ctx) {
 async function unwatched(ctx) {
   const { blaise } = ctx.people;
   const crossed = async () => {
-    const show = await ctx.cluster.room(ctx.room);
+    const show = await showRoom(ctx);
     const x = crossings(show).filter((c) => c.track.identity === "ada" && c.track.source?.toLowerCase() === "camera" && c.to === "lyon");
     return x.reduce((sum, c) => sum + num(c.crossing.packets), 0);
   };

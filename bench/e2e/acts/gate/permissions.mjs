@@ -1,6 +1,6 @@
 // What a publisher lets others see, and what a token lets its holder do.
+import { nodes } from "../../lib/addresses.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
 import { others, Person } from "../../lib/people.mjs";
 
 /** A publisher names who may subscribe; the others lose the track and get it back. */

@@ -2,24 +2,26 @@
 // The nodes record to their own disks, or to a bucket if the MAILLE_RECORD_S3_* variables are set.
 import { readdir } from "node:fs/promises";
 import path from "node:path";
+import { interfaceAddress, nodes } from "../../lib/addresses.mjs";
 import { launchFirefox } from "../../lib/browser.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { cli, nodes } from "../../lib/cluster.mjs";
+import { cli } from "../../lib/cli.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { need } from "../../lib/program.mjs";
 import { signIn, startProvider } from "../../lib/provider.mjs";
-import { interfaceAddress, Served } from "../../lib/served.mjs";
 import { chooseRegion, openPanel, shows, visit } from "../../lib/visit.mjs";
 
 /** Pages are served on loopback, which browsers treat as a secure context. */
 async function start(ctx, address, regions, options) {
   ctx.provider = await startProvider(regions.map((region) => nodes[region].http), options);
   ctx.undo.push(ctx.provider.close);
-  ctx.served = new Served(ctx.binary, ctx.out, address, regions, (region) => ({
-    drain_s: 1, signal_bind: ["127.0.0.1"], public_url: nodes[region].ws, region_learning: "off", meetings: { oidc: ctx.provider.oidc },
-  }));
-  ctx.served.nodes = nodes;
-  ctx.undo.push(() => ctx.served.stop());
-  await ctx.served.start(40);
+  ctx.deployment = await Deployment.start(ctx, {
+    address,
+    regions,
+    settings: ({ region }) => ({
+      drain_s: 1, signal_bind: ["127.0.0.1"], public_url: nodes[region].ws, region_learning: "off", meetings: { oidc: ctx.provider.oidc },
+    }),
+  });
   ctx.host = await visit(ctx, ctx.browser, "host", `${nodes.paris.http}/m/`);
 }
 
@@ -92,7 +94,7 @@ async function toggleRecording(host) {
 
 /** Waits until a node in one of the regions has stored a number of chunks, of which the last is incomplete. */
 function recorded(ctx, regions, count) {
-  const chunks = (region) => readdir(path.join(ctx.served.dir, region, "data/recordings/.unfinished"), { recursive: true }).catch(() => []);
+  const chunks = (region) => readdir(path.join(ctx.deployment.dir, region, "data/recordings/.unfinished"), { recursive: true }).catch(() => []);
   return until(`${regions.join(" or ")} records`, 10, async () => {
     const names = (await Promise.all(regions.map(chunks))).flat();
     return names.filter((name) => name.endsWith(".mkv")).length >= count || names;
@@ -118,7 +120,7 @@ async function chair(ctx) {
 
 async function loseNode(ctx) {
   const { host, guest } = ctx;
-  await ctx.served.crash("paris");
+  await ctx.deployment.crash("paris");
   await admit(host, ctx.latecomer);
   await shows(host, "#people-list li", 3);
   await shows(guest, "#microphone.off");

@@ -1,5 +1,6 @@
+import { nodes } from "../../lib/addresses.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
+import { showRoom } from "../../lib/cli.mjs";
 import { others, Person } from "../../lib/people.mjs";
 import { claims, sign, token as mint } from "../../lib/token.mjs";
 
@@ -110,7 +111,7 @@ async function leave(ctx) {
   }
   ctx.report.figure("leave noticed by all", `${Date.now() - t0} ms`);
   await until("room show no longer has cleo", 5, async () => {
-    const show = await ctx.cluster.room(ctx.room);
+    const show = await showRoom(ctx);
     const at = show.nodes.filter((n) => n.participants?.some((p) => p.identity === "cleo"));
     return at.length === 0 || at;
   });

@@ -7,9 +7,9 @@ import { text } from "node:stream/consumers";
 import { IngressClient, IngressInput, WebhookReceiver } from "livekit-server-sdk";
 import { open } from "../../lib/browser.mjs";
 import { assert, Hopeless, until, within } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { Person } from "../../lib/people.mjs";
 import { need, start } from "../../lib/program.mjs";
-import { Served } from "../../lib/served.mjs";
 
 const RTMP_PORT = 7887;
 const SRT_PORT = 7886;
@@ -34,22 +34,23 @@ async function startNodes(ctx) {
   need("ffmpeg");
   ctx.webhooks = [];
   const backend = await serve(ctx, async (request, response) => {
-    const { name, secret } = ctx.served.key;
+    const { name, secret } = ctx.deployment.key;
     ctx.webhooks.push(await new WebhookReceiver(name, secret).receive(await text(request), request.headers.authorization));
     response.end();
   });
-  const served = new Served(ctx.binary, ctx.out, "127.0.0.1", ["paris", "lyon"], (region) => ({
-    drain_s: 1,
-    capacity: { overload: "serve" }, // Chromium and ffmpeg share the cores with the nodes
-    webhook: { urls: [backend] },
-    ingress: region === "paris" ? { rtmp_port: RTMP_PORT, srt_port: SRT_PORT } : {},
-  }));
-  ctx.served = served;
-  ctx.undo.push(() => served.stop());
-  await served.start(30);
-  ctx.ingresses = new IngressClient(served.nodes.paris.http, served.key.name, served.key.secret);
-  const who = { name: "viewer", url: served.nodes.lyon.ws, region: "lyon" };
-  ctx.people.viewer = await Person.enter({ ...ctx, key: served.key }, ctx.room, who, { publish: false });
+  const deployment = await Deployment.start(ctx, {
+    regions: ["paris", "lyon"],
+    settings: ({ region }) => ({
+      drain_s: 1,
+      capacity: { overload: "serve" }, // Chromium and ffmpeg share the cores with the nodes
+      webhook: { urls: [backend] },
+      ingress: region === "paris" ? { rtmp_port: RTMP_PORT, srt_port: SRT_PORT } : {},
+    }),
+  });
+  ctx.deployment = deployment;
+  ctx.ingresses = new IngressClient(deployment.nodes.paris.http, deployment.key.name, deployment.key.secret);
+  const who = { name: "viewer", url: deployment.nodes.lyon.ws, region: "lyon" };
+  ctx.people.viewer = await Person.enter({ ...ctx, key: deployment.key }, ctx.room, who, { publish: false });
 }
 
 const create = (ctx, input, identity, more) => ctx.ingresses.createIngress(input, { roomName: ctx.room, participantIdentity: identity, ...more });

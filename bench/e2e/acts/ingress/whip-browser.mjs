@@ -1,8 +1,8 @@
 // Chromium without any SDK: it publishes to a room by WHIP and watches one by WHEP, in a
 // region of its own, while the others use livekit-client.
+import { nodes } from "../../lib/addresses.mjs";
 import { open } from "../../lib/browser.mjs";
 import { assert, until, within } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
 import { assertHybrid } from "../../lib/keyexchange.mjs";
 import { Person } from "../../lib/people.mjs";
 import { token } from "../../lib/token.mjs";

@@ -4,8 +4,8 @@ import { createWriteStream } from "node:fs";
 import { readFile } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
+import { nodes } from "../../lib/addresses.mjs";
 import { assert, Hopeless, Skip, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
 import { file } from "../../lib/site.mjs";
 import { token } from "../../lib/token.mjs";
 

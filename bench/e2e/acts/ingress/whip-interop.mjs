@@ -1,11 +1,12 @@
 // aiortc and GStreamer publish over WHIP on one node and play over WHEP on another, with each other and with Chromium.
 // Their drivers are in ../whip.
 import { spawnSync } from "node:child_process";
+import { interfaceAddress } from "../../lib/addresses.mjs";
 import { assert, Failure, Hopeless, Skip, until, within } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { keyExchanges } from "../../lib/keyexchange.mjs";
 import { Person } from "../../lib/people.mjs";
 import { start } from "../../lib/program.mjs";
-import { interfaceAddress, Served } from "../../lib/served.mjs";
 import { file } from "../../lib/site.mjs";
 import { token } from "../../lib/token.mjs";
 
@@ -29,15 +30,17 @@ async function setUp(ctx) {
     throw process.env.CI ? new Failure(text) : new Skip(text);
   }
   // Neither client gathers loopback candidates.
-  const served = (ctx.served = new Served(ctx.binary, ctx.out, interfaceAddress(), ["paris", "lyon"], () => ({ drain_s: 1 })));
-  ctx.undo.push(() => served.stop());
-  await served.start(40);
-  ctx.people.ada = await Person.enter({ ...ctx, key: served.key }, ctx.room, { name: "ada", url: served.nodes.paris.ws }, { publish: false });
+  const deployment = (ctx.deployment = await Deployment.start(ctx, {
+    address: interfaceAddress(),
+    regions: ["paris", "lyon"],
+    settings: () => ({ drain_s: 1 }),
+  }));
+  ctx.people.ada = await Person.enter({ ...ctx, key: deployment.key }, ctx.room, { name: "ada", url: deployment.nodes.paris.ws }, { publish: false });
 }
 
 /** Starts a driver. Its until method passes the driver's reports to a probe, and stop ends its session. */
 function drive(ctx, { client, identity, role, url, flags = [] }) {
-  const args = ["-B", file(`whip/${client}_client.py`), role, url, token(ctx.room, identity, {}, ctx.served.key), ...flags];
+  const args = ["-B", file(`whip/${client}_client.py`), role, url, token(ctx.room, identity, {}, ctx.deployment.key), ...flags];
   const child = start(ctx, identity, clients[client].python, args);
   const outcome = () => `${identity} exited with ${child.exitCode ?? child.signalCode}:\n${child.printed.slice(-1500)}`;
   return {
@@ -56,7 +59,7 @@ const decodes = ({ frames, width, tone }, before = 0) => frames >= before + FRAM
 
 /** Resolves to one player per client, once all of them decode the publisher's media. */
 function play(ctx, publisher) {
-  const url = `${ctx.served.nodes.lyon.http}/whep/v1?participant=${publisher}`;
+  const url = `${ctx.deployment.nodes.lyon.http}/whep/v1?participant=${publisher}`;
   return Promise.all(Object.keys(clients).map(async (client) => {
     const player = drive(ctx, { client, identity: `${client}-plays-${publisher}`, role: "play", url });
     await player.until("decodes video and audio", (reports) => reports.some((r) => decodes(r)) || reports.slice(-3));
@@ -67,7 +70,7 @@ function play(ctx, publisher) {
 async function fromClient(ctx, client, codec) {
   const { ada } = ctx.people;
   const identity = `${client}-${codec}`;
-  const url = `${ctx.served.nodes.paris.http}/whip/v1`;
+  const url = `${ctx.deployment.nodes.paris.http}/whip/v1`;
   const publisher = drive(ctx, { client, identity, role: "publish", url, flags: ["--codec", codec, "--tone", TONE_HZ] });
   await publisher.until("is decoded by Chromium", async () => {
     const received = await ada.received();

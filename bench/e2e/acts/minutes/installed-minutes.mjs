@@ -6,11 +6,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { DESKTOP, KeyboardUser } from "../../lib/accessibility.mjs";
 import { open } from "../../lib/browser.mjs";
 import { assert, Hopeless, Skip, until } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
+import { PORT as PROVIDER_PORT, startProxy } from "../../lib/identityproviders.mjs";
 import { downloadedText } from "../../lib/libreoffice.mjs";
 import { need } from "../../lib/program.mjs";
 import { signIn, startProvider } from "../../lib/provider.mjs";
-import { Deployment } from "../../network/deployment.mjs";
-import { PORT as PROVIDER_PORT, startProxy } from "../../lib/identityproviders.mjs";
 import { installMicrophone } from "./page/microphone.mjs";
 import { enginesOf, peakMemoryOf, processOf, runtimesOf } from "./runtime.mjs";
 import { ACTIONS, AMOUNT, DECISIONS, TURNS, UNDECIDED, VOICES, synthesise } from "./script.mjs";
@@ -27,7 +27,7 @@ async function start(ctx) {
   if (!model) throw new Skip("needs MINUTES_MODEL, a directory of maille minutes install");
   ctx.deployment = await Deployment.start(ctx, {
     regions: [REGION], clientSites: ["chromium"], pathOf: () => ({ rtt: 10 }),
-    async settings(network) {
+    async settings({ network }) {
       const proxy = { url: await startProxy(ctx, network), port: PROVIDER_PORT };
       const { oidc, close } = await startProvider([`http://${network.sites[REGION].ipv4}:7880`], { proxy });
       ctx.undo.push(close);
@@ -50,7 +50,7 @@ async function visit(ctx, name, url) {
 
 async function convene(ctx) {
   const [chair, ...members] = Object.keys(VOICES);
-  const page = ctx.page = await visit(ctx, chair, `${ctx.deployment.served.nodes[REGION].page}/m/`);
+  const page = ctx.page = await visit(ctx, chair, `${ctx.deployment.nodes[REGION].page}/m/`);
   await signIn(page, "Alice@example.org");
   await page.click("#new-meeting");
   await page.fill("#meeting-title", TITLE);
@@ -85,7 +85,7 @@ async function awaitDocument({ page, deployment, report }, kind, seconds) {
   let item, memory = 0;
   await until(`the ${kind} document is ready`, seconds, async () => {
     await sleep(1000); // the engines only get the CPU time that is left over
-    memory = Math.max(memory, await peakMemoryOf(await writersOf(deployment.served.child(REGION).pid)));
+    memory = Math.max(memory, await peakMemoryOf(await writersOf(deployment.child(REGION).pid)));
     item = await page.evaluate(storedItem, kind);
     if (item.state === "failed") throw new Hopeless(`the ${kind} document has failed`);
     return item.state === "ready" || item;
@@ -109,7 +109,7 @@ async function meet(ctx) {
   assert(AMOUNT.test(text) && segments.every(({ missing }) => !missing), `the transcript is incomplete:\n${text}`);
 }
 
-const runtimes = ({ deployment }) => runtimesOf(deployment.served.child(REGION).pid);
+const runtimes = ({ deployment }) => runtimesOf(deployment.child(REGION).pid);
 
 /** Waits until a runtime other than the killed one has written some words, and returns its process ID. */
 async function awaitAnswer(ctx, killed) {
@@ -128,12 +128,12 @@ async function awaitAnswer(ctx, killed) {
 }
 
 async function killRuntimeAndNode(ctx) {
-  const { served } = ctx.deployment, first = await awaitAnswer(ctx);
+  const { deployment } = ctx, first = await awaitAnswer(ctx);
   process.kill(first, "SIGKILL");
   const second = await awaitAnswer(ctx, first);
-  await served.crash(REGION);
+  await deployment.crash(REGION);
   await until("the runtime ends with its node", 2, async () => await processOf(second) ?? true);
-  await served.restart(REGION);
+  await deployment.restart(REGION);
   const restarted = Date.now();
   ctx.minutes = await awaitDocument(ctx, "minutes", 200);
   ctx.report.measure("minutes after the node's restart", (Date.now() - restarted) / 1000, "s");

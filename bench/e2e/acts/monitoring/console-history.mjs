@@ -1,8 +1,9 @@
 // The session history in the console, during the meeting that console.mjs starts.
 import path from "node:path";
+import { nodes } from "../../lib/addresses.mjs";
 import { open } from "../../lib/browser.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
+import { cli } from "../../lib/cli.mjs";
 import { token } from "../../lib/token.mjs";
 
 const HOSTILE = "<img src=x onerror=alert(1)>&view=#";
@@ -29,7 +30,7 @@ async function explore(ctx) {
   };
   await abandonJoin(ctx);
   await until("every session is listed, and blaise has been sampled", 20, async () => {
-    const { sessions } = JSON.parse(await ctx.cluster.cli("sessions", "--room", room, "--since", "1h", "--json"));
+    const { sessions } = JSON.parse(await cli(ctx.binary, "sessions", "--room", room, "--since", "1h", "--json"));
     return (sessions.some((s) => s.identity === HOSTILE && !s.live) && sessions.some((s) => s.identity === "blaise" && s.totals?.rtt_samples > 0)) || sessions;
   });
 

@@ -1,8 +1,9 @@
 // The console's screens on a desktop and on a phone: with the running cluster, and with the mocked status of large ones.
 import { KeyboardUser, DESKTOP } from "../../lib/accessibility.mjs";
+import { nodes } from "../../lib/addresses.mjs";
 import { open } from "../../lib/browser.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
+import { cli } from "../../lib/cli.mjs";
 import { Person } from "../../lib/people.mjs";
 
 export const CONSOLE = "http://127.0.0.1:6789/";
@@ -101,7 +102,7 @@ async function crash(ctx) {
   });
   await dan.close();
   await until("the command line names the crash", 30, async () => {
-    const text = await ctx.cluster.cli("sessions", "--room", room);
+    const text = await cli(ctx.binary, "sessions", "--room", room);
     return text.includes("The client crashed") || text;
   });
   await withConsole(ctx, undefined, async (user) => {

@@ -1,8 +1,9 @@
 // An operator's console during a meeting: who is where, why, and a node that drains.
 import path from "node:path";
+import { nodes } from "../../lib/addresses.mjs";
 import { open } from "../../lib/browser.mjs";
 import { until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
+import { cli } from "../../lib/cli.mjs";
 import { Person } from "../../lib/people.mjs";
 import sessionHistory from "./console-history.mjs";
 import screens, { CONSOLE } from "./console-screens.mjs";
@@ -59,7 +60,7 @@ async function look(ctx) {
 
 async function drain(ctx) {
   const { console: page } = ctx;
-  ctx.undo.push(() => ctx.cluster.cli("node", "undrain", "paris"));
+  ctx.undo.push(() => cli(ctx.binary, "node", "undrain", "paris"));
   const button = page.getByRole("row", { name: "paris" }).getByRole("button", { name: "Drain…" });
   await button.click();
   await page.keyboard.press("Enter"); // on Cancel

@@ -1,8 +1,8 @@
 // The goroutines and the memory that an idle participant costs, and that none are left afterwards.
 import { spawn } from "node:child_process";
-import path from "node:path";
+import { nodes } from "../../lib/addresses.mjs";
 import { assert, Failure, until, within } from "../../lib/check.mjs";
-import { Cluster, nodes } from "../../lib/cluster.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 
 const IDLE = 50;
 
@@ -26,9 +26,7 @@ async function least(count = 10) {
 
 async function idle(ctx) {
   // A collector that runs often leaves little but what is alive.
-  const cluster = new Cluster(ctx.binary, path.join(ctx.out, "maille-idle.log"), { regions: ["paris"], env: { GOGC: "10" } });
-  ctx.undo.push(() => cluster.stop());
-  await cluster.start(40);
+  await Deployment.start(ctx, { dev: ["--loudest", "0"], regions: ["paris"], env: { GOGC: "10" } });
   const crowd = async (count, meanwhile) => {
     // The process plays a plan (bench/load/plan.go), writes a line each second, and lets everybody leave when its input ends.
     const child = spawn(ctx.binary, ["bench", "agent"], { stdio: ["pipe", "pipe", "inherit"] });

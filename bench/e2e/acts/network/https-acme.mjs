@@ -4,10 +4,10 @@ import { once } from "node:events";
 import net from "node:net";
 import { launch } from "../../lib/browser.mjs";
 import { assert, Skip, until } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { here, Namespace } from "../../lib/namespace.mjs";
 import { get, pebble } from "../../lib/pebble.mjs";
 import { Person } from "../../lib/people.mjs";
-import { Served } from "../../lib/served.mjs";
 import { site } from "../../lib/site.mjs";
 import { standing } from "../../lib/standing.mjs";
 import { token } from "../../lib/token.mjs";
@@ -23,10 +23,12 @@ async function obtain(ctx) {
   ctx.ns = await Namespace.open();
   ctx.undo.push(() => ctx.ns.close());
   ctx.ca = await pebble(ctx, here);
-  ctx.served = new Served(ctx.binary, ctx.out, here, ["paris"], () => ({ https: { domain: DOMAIN, acme_url: ctx.ca.url } }));
-  ctx.served.env = { SSL_CERT_FILE: ctx.ca.trust };
-  ctx.undo.push(() => ctx.served.stop());
-  await ctx.served.start(40);
+  ctx.deployment = await Deployment.start(ctx, {
+    address: here,
+    regions: ["paris"],
+    env: { SSL_CERT_FILE: ctx.ca.trust },
+    settings: () => ({ https: { domain: DOMAIN, acme_url: ctx.ca.url } }),
+  });
   await until("/readyz answers over HTTPS", 20, () => fetchSecure(ctx, "/readyz").then((res) => res.status === 200 || res, String));
   const page = await fetchSecure(ctx, "/r/standup");
   assert(page.status === 200 && page.body.includes("<html"), `the meeting page answers ${page.status}`);
@@ -97,7 +99,7 @@ export default [
   { name: "a node obtains its certificate by ACME and serves HTTPS", seconds: 90, run: obtain, vital: true },
   {
     name: "participants meet over wss, one of them through TCP port 443 alone", seconds: 90, vital: true,
-    run: async (ctx) => void (await meet(ctx, { domain: DOMAIN, address: here, key: ctx.served.key })),
+    run: async (ctx) => void (await meet(ctx, { domain: DOMAIN, address: here, key: ctx.deployment.key })),
   },
   { name: "idle connections to port 443 lock nobody out", seconds: 45, run: crowd },
 ];

@@ -3,11 +3,12 @@ import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
 import net from "node:net";
 import path from "node:path";
+import { interfaceAddress } from "../../lib/addresses.mjs";
 import { launchFirefox } from "../../lib/browser.mjs";
 import { assert, Skip, until } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { Person } from "../../lib/people.mjs";
 import { need, start } from "../../lib/program.mjs";
-import { interfaceAddress, Served } from "../../lib/served.mjs";
 import { file } from "../../lib/site.mjs";
 import { framesFlow } from "./https-acme.mjs";
 
@@ -28,20 +29,22 @@ async function relay(ctx, proxyProtocol) {
   need("haproxy");
   if (process.getuid() !== 0) throw new Skip("needs root to listen on port 443");
   const address = interfaceAddress();
-  const served = new Served(ctx.binary, ctx.out, address, ["paris"], () => ({
-    bind: "0.0.0.0", drain_s: 1, turn: { tls_port: 5349, domain: "turn.maille.test", external_tls: true },
-    trusted_proxies: "127.0.0.1", ...(proxyProtocol && { proxy_protocol: "turn.tls_port" }),
-  }));
-  ctx.undo.push(() => served.stop());
-  await served.start(40);
-  await startProxy(ctx, served, proxyProtocol);
+  const deployment = await Deployment.start(ctx, {
+    address,
+    regions: ["paris"],
+    settings: () => ({
+      bind: "0.0.0.0", drain_s: 1, turn: { tls_port: 5349, domain: "turn.maille.test", external_tls: true },
+      trusted_proxies: "127.0.0.1", ...(proxyProtocol && { proxy_protocol: "turn.tls_port" }),
+    }),
+  });
+  await startProxy(ctx, deployment, proxyProtocol);
   // With its default of ice.loopback, Firefox rejects a TURN response that reports a loopback address.
   const prefs = { "media.peerconnection.ice.loopback": false, "network.dns.forceResolve": address };
   const browser = await launchFirefox({ acceptInsecureCerts: true, prefs });
   ctx.undo.push(() => browser.close());
 
   const enter = async (who, options) =>
-    (ctx.people[who.name] = await Person.enter({ ...ctx, key: served.key }, ctx.room, { url: served.nodes.paris.ws, ...who }, options));
+    (ctx.people[who.name] = await Person.enter({ ...ctx, key: deployment.key }, ctx.room, { url: deployment.nodes.paris.ws, ...who }, options));
   const direct = await enter({ name: "chloe" });
   const relayed = await enter({ name: "fanny", browser }, { connect: { rtcConfig: { iceTransportPolicy: "relay" } } });
   await framesFlow([direct, relayed]);

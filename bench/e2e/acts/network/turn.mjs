@@ -5,9 +5,9 @@ import path from "node:path";
 import { promisify } from "node:util";
 import { launch } from "../../lib/browser.mjs";
 import { assert, Skip, until } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { assertHybrid } from "../../lib/keyexchange.mjs";
 import { Person } from "../../lib/people.mjs";
-import { Served } from "../../lib/served.mjs";
 import { standing } from "../../lib/standing.mjs";
 import { token } from "../../lib/token.mjs";
 
@@ -16,21 +16,19 @@ const UDP = 13478;
 const TLS = 15349;
 
 async function enter(ctx) {
-  const turn = (region, certs) =>
+  const turn = ({ region, certs }) =>
     region === "paris"
       ? { turn: { udp_port: UDP } }
       : { turn: { tls_port: TLS, domain: "localhost", cert: path.join(certs, "node.crt"), key: path.join(certs, "node.key") } };
-  const served = new Served(ctx.binary, ctx.out, "127.0.0.1", ["paris", "lyon"], turn);
-  ctx.undo.push(() => served.stop());
-  await served.start(40);
+  const deployment = await Deployment.start(ctx, { regions: ["paris", "lyon"], settings: turn });
   // The certificate is of the cluster's own authority, which no browser trusts.
   const browser = await launch({ more: ["--ignore-certificate-errors"] });
   ctx.undo.push(() => browser.close());
-  Object.assign(ctx, { served, through: { ...ctx, browser, key: served.key } });
+  Object.assign(ctx, { deployment, through: { ...ctx, browser, key: deployment.key } });
 }
 
 async function relayed(ctx) {
-  const { nodes } = ctx.served;
+  const { nodes } = ctx.deployment;
   standing.allow({ tcp: ["tess"] });
   const connect = { rtcConfig: { iceTransportPolicy: "relay" } };
   for (const [name, region, v0] of [["uma", "paris", false], ["tess", "lyon", true]]) {
@@ -53,13 +51,13 @@ async function relayed(ctx) {
 async function check(ctx) {
   await Promise.all(Object.values(ctx.people).map((p) => p.close()));
   ctx.people = {};
-  const { ws } = ctx.served.nodes.lyon;
+  const { ws } = ctx.deployment.nodes.lyon;
   const person = await Person.open(ctx.through, { name: "nora", url: ws });
   ctx.people.nora = person;
   standing.allow({ reconnects: ["nora"], tcp: ["nora"] }); // each check joins again, one of them by TURN over TLS
   const names = ["Websocket", "WebRTC", "TURN", "Reconnect", "PublishAudio", "PublishVideo"];
   for (const name of names) {
-    const found = await person.do(30, (_, url, key, what) => new window.LivekitClient.ConnectionCheck(url, key)[`check${what}`](), ws, token("check", "nora", {}, ctx.served.key), name);
+    const found = await person.do(30, (_, url, key, what) => new window.LivekitClient.ConnectionCheck(url, key)[`check${what}`](), ws, token("check", "nora", {}, ctx.deployment.key), name);
     const bad = found.logs.filter((l) => l.level !== "info" && !l.message.startsWith("Server is insecure"));
     assert(found.status === 3 && bad.length === 0, `${name}: ${JSON.stringify(found)}`); // 3 is CheckStatus.SUCCESS
   }

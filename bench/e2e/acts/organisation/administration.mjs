@@ -3,10 +3,10 @@ import { spawnSync } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { assert, until } from "../../lib/check.mjs";
-import { logOutAtProvider } from "./logout.mjs";
 import { startKeycloak, startLemonLDAP } from "../../lib/identityproviders.mjs";
-import { publishStatements } from "./review.mjs";
 import { says, TownHall } from "../../lib/townhall.mjs";
+import { logOutAtProvider } from "./logout.mjs";
+import { publishStatements } from "./review.mjs";
 
 const REGIONS = ["paris", "lyon", "marseille"];
 const LEAVER = "greffiere@town.example", NAME = "Greffière Déléguée", DEPUTY = "deputy@town.example", TITLE = "=Réunion <u>budget</u>";
@@ -107,7 +107,7 @@ async function meet({ hall, leaver, deputy, link }) {
 
 async function find({ hall, link, browser }) {
   for (const query of [["--identity", "deleguee GREFFIERE"], ["--identity", LEAVER], ["--room", "reunion"], ["--room", link]]) says(await hall.run("lyon", "sessions", ...query), NAME, TITLE);
-  const desk = await hall.browse("console", `${hall.deployment.served.nodes.paris.admin}/#view=users&text=greffiere`, browser);
+  const desk = await hall.browse("console", `${hall.deployment.nodes.paris.admin}/#view=users&text=greffiere`, browser);
   await desk.check("console-users", "#history-body", LEAVER);
   await desk.page.click(`a:text("${NAME}")`);
   await desk.check("console-user", ".results", TITLE);
@@ -120,7 +120,7 @@ async function find({ hall, link, browser }) {
 }
 
 async function depart({ hall, leaver, deputy, link, out, report }) {
-  const { served } = hall.deployment, user = (...args) => hall.run("lyon", "user", ...args), pattern = "greffi|Déléguée";
+  const { deployment } = hall, user = (...args) => hall.run("lyon", "user", ...args), pattern = "greffi|Déléguée";
   const exported = JSON.parse(await user("export", LEAVER));
   assert(exported.user.name === NAME && exported.meetings[0].title === TITLE && exported.sessions.length === 2, JSON.stringify(exported));
   report.figure("maille user show", `\n${await user("show", LEAVER)}`);
@@ -135,12 +135,12 @@ async function depart({ hall, leaver, deputy, link, out, report }) {
   await deputy.sees(".play");
   await Promise.all([deputy.page.waitForEvent("download"), deputy.page.click(".download")]);
 
-  for (const region of REGIONS) assert(filesWith(pattern, path.join(served.dir, region)), `the search finds nothing on ${region} even before the erasure`);
-  await served.crash("marseille");
+  for (const region of REGIONS) assert(filesWith(pattern, path.join(deployment.dir, region)), `the search finds nothing on ${region} even before the erasure`);
+  await deployment.crash("marseille");
   await until("a leader is elected", 10, async () => !["", "marseille"].includes(JSON.parse(await hall.run("lyon", "status", "--json")).leader));
   says(await user("erase", LEAVER), "erased the name", "except on marseille", "have files");
-  await served.restart("marseille");
-  await until("no node's disk or log names the user", 20, () => filesWith(pattern, served.dir, ...REGIONS.map((r) => path.join(hall.deployment.out, `maille-${r}.log`))) || true);
+  await deployment.restart("marseille");
+  await until("no node's disk or log names the user", 20, () => filesWith(pattern, deployment.dir, ...REGIONS.map((r) => path.join(hall.deployment.out, `maille-${r}.log`))) || true);
   for (const region of REGIONS) {
     const all = await Promise.all([["sessions"], ["user", "find"]].map((args) => hall.run(region, ...args, "--json")));
     assert(all.every((text) => text.includes("Deputy") && !text.includes(exported.user.id) && !text.includes(NAME)), all.join("\n"));

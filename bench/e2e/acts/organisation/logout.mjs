@@ -11,7 +11,7 @@ export async function logOutAtProvider({ hall, deputy: office, link, report }) {
   await admin("PUT", `/town/clients/${client.id}`, {
     frontchannelLogout: false,
     attributes: {
-      "backchannel.logout.url": `${hall.deployment.served.nodes.lyon.http}/auth/backchannel-logout`,
+      "backchannel.logout.url": `${hall.deployment.nodes.lyon.http}/auth/backchannel-logout`,
       "backchannel.logout.session.required": "true",
     },
   });

@@ -10,7 +10,7 @@ const BARRIER = "Shared <b>screens</b> have no description.", OWN = "https://tow
  */
 export async function publishStatements({ hall }) {
   const visitor = await hall.browse("reviewer", `${hall.origin}/m/`), { page } = visitor;
-  const securityTxt = () => fetch(`${hall.deployment.served.nodes.paris.http}/.well-known/security.txt`);
+  const securityTxt = () => fetch(`${hall.deployment.nodes.paris.http}/.well-known/security.txt`);
   await visitor.sees("#accessibility-status", "Accessibility: not compliant");
   assert((await securityTxt()).status === 404, "security.txt is served without a contact");
 

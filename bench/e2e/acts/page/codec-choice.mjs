@@ -5,10 +5,10 @@ import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { assert, until } from "../../lib/check.mjs";
+import { all } from "../../lib/deployment.mjs";
+import { openOffice } from "../../lib/meetingservice.mjs";
 import { Playback } from "../../lib/playback.mjs";
 import { need } from "../../lib/program.mjs";
-import { all } from "../../network/deployment.mjs";
-import { openOffice } from "../../lib/meetingservice.mjs";
 
 const FIRST_VIDEO_LIMIT_MS = 2000, RECORDING_MS = 6000;
 const ONLY_AV1 = { enabled_codecs: ["video/VP8", "video/AV1", "audio/opus", "audio/red"] };
@@ -84,7 +84,7 @@ async function newcomers(ctx) {
     await plays(camera, codec);
     await newcomer.close();
   }
-  await deployment.served.crash("paris");
+  await deployment.crash("paris");
   await camera.advances("decoded", 15);
 }
 

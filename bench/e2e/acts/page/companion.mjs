@@ -2,17 +2,17 @@
 // microphone, and a remote participant listens for their own tone. Screenshots are kept.
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { cast } from "../council/vote.mjs";
-import { Rig, deploy, identityOf } from "../encryption/rig.mjs";
 import { KeyboardUser } from "../../lib/accessibility.mjs";
+import { startAudioServer } from "../../lib/audioserver.mjs";
 import { open } from "../../lib/browser.mjs";
 import { assert, until } from "../../lib/check.mjs";
+import { all } from "../../lib/deployment.mjs";
+import { say, shows } from "../../lib/meetingservice.mjs";
 import { speakingMicrophone, startModels } from "../../lib/models.mjs";
 import { strings } from "../../lib/texts.mjs";
 import { chooseRegion } from "../../lib/visit.mjs";
-import { all } from "../../network/deployment.mjs";
-import { startAudioServer } from "../../lib/audioserver.mjs";
-import { say, shows } from "../../lib/meetingservice.mjs";
+import { cast } from "../council/vote.mjs";
+import { Rig, deploy, identityOf } from "../encryption/rig.mjs";
 import { describeMedia, installTone, measureTone, watchAudio } from "./page/audio.mjs";
 
 const { fr } = strings;
@@ -26,7 +26,7 @@ const NOTHING = { microphones: 0, players: 0, audio: 0 };
 
 /** Opens a lobby in which the page's use of audio is watched. */
 async function arrive(ctx, browser, name, path, options) {
-  const { deployment } = ctx, url = deployment.served.nodes.lyon.page + path;
+  const { deployment } = ctx, url = deployment.nodes.lyon.page + path;
   const beforeLoad = (page) => (page.addInitScript ?? page.evaluateOnNewDocument).call(page, watchAudio);
   const view = await open(browser, name, url, deployment.out, { beforeLoad, ...options });
   ctx.guests.push({ view });
@@ -78,7 +78,7 @@ async function start(ctx) {
   const deployment = ctx.deployment = await deploy(ctx, {
     chromiumFlags: [await speakingMicrophone(ctx.out)], firefoxEnv: env,
     firefoxPrefs: { "media.navigator.streams.fake": false },
-    async settings(network, region) {
+    async settings({ network, region }) {
       const port = await network.serve(region, Number(new URL(models.url).port));
       return { meetings: { enabled: true }, transcribe: { url: `http://${network.sites[region].ipv4}:${port}/v1` } };
     },
@@ -262,7 +262,7 @@ async function failOver(ctx) {
   await laptop.evaluate(() => Object.assign(window.audioSeen, { microphones: [], playedIn: [] }));
   const region = await laptop.evaluate(regionOf);
   assert(region !== "paris", "the laptop shares its node with the others");
-  await deployment.served.crash(region);
+  await deployment.crash(region);
   await until("the laptop is on another node", 10, () => laptop.evaluate((lost) => {
     const { self, recovering } = globalThis.maille.call.state.room;
     return !recovering && self.region !== lost;

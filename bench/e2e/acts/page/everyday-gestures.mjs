@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { KeyboardUser } from "../../lib/accessibility.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { strings } from "../../lib/texts.mjs";
 import { openOffice, say, shows } from "../../lib/meetingservice.mjs";
+import { strings } from "../../lib/texts.mjs";
 import { DESK, PHONE, arrive, assertSteady, choose, join, look, messagesOf } from "./visitors.mjs";
 
 const { de, fr } = strings;

@@ -2,11 +2,11 @@
 // because an audio element can report a speaker on which it does not play.
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
+import { startAudioServer } from "../../lib/audioserver.mjs";
 import { open } from "../../lib/browser.mjs";
 import { until } from "../../lib/check.mjs";
-import { startAudioServer } from "../../lib/audioserver.mjs";
-import { installDevices } from "../../page/devices.mjs";
 import { openOffice, shows } from "../../lib/meetingservice.mjs";
+import { installDevices } from "../../page/devices.mjs";
 
 const AUDIBLE = 500; // of 32,767
 

@@ -1,8 +1,8 @@
 // @ts-check
 // Firefox reports "disconnected" when consent checks are lost. The standing checks fail if the page then reconnects.
 import { until } from "../../lib/check.mjs";
+import { all, Deployment } from "../../lib/deployment.mjs";
 import { Playback } from "../../lib/playback.mjs";
-import { all, Deployment } from "../../network/deployment.mjs";
 
 /** @typedef {Record<string, any>} Context what lib/act.mjs passes to each case of an act */
 

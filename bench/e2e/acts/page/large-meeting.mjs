@@ -1,8 +1,8 @@
 // The built-in page in a crowd, at 100 ms RTT: the short roster, and speakers on the shared audio streams.
-import { assert, until } from "../../lib/check.mjs";
-import { start } from "../../lib/program.mjs";
 import { startAudioServer } from "../../lib/audioserver.mjs";
+import { assert, until } from "../../lib/check.mjs";
 import { openOffice, shows } from "../../lib/meetingservice.mjs";
+import { start } from "../../lib/program.mjs";
 
 const AUDIENCE = 210;
 const SHARED_STREAMS = 5;
@@ -49,7 +49,7 @@ async function enterCrowd(ctx) {
   });
   ctx.deployment = deployment;
   const [program, ...args] = deployment.network.sites.bots.command(ctx.binary, "bench", "run", "meeting-30", "--link",
-    deployment.served.nodes.paris.page + meeting.guest, "--subscribers", String(AUDIENCE), "--ramp", "8s", "--duration", "10m");
+    deployment.nodes.paris.page + meeting.guest, "--subscribers", String(AUDIENCE), "--ramp", "8s", "--duration", "10m");
   const audience = start(ctx, "audience", program, args);
   await until("the audience has joined", 40, () => audience.printed.includes(`${AUDIENCE}/${AUDIENCE}`) || audience.printed);
   for (const [browser, region] of [["chromium", "lyon"], ["firefox", "marseille"]]) {
@@ -95,7 +95,7 @@ async function listEverybody({ people }) {
 }
 
 async function failOver(ctx) {
-  await ctx.deployment.served.crash("lyon");
+  await ctx.deployment.crash("lyon");
   await until("the page has moved", 20,
     () => ctx.people.chromium.do(5, (client) => client.connected() && client.session.roster.self.region !== "lyon"));
   await bothWays(ctx, SENTENCE_MS); // the new DTLS handshake may not have finished

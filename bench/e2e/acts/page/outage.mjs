@@ -1,8 +1,8 @@
 // A real outage, long enough for the room to close and for the guest's admission to lapse.
-import { strings } from "../../lib/texts.mjs";
 import { until } from "../../lib/check.mjs";
-import { all } from "../../network/deployment.mjs";
+import { all } from "../../lib/deployment.mjs";
 import { openOffice, say, shows } from "../../lib/meetingservice.mjs";
+import { strings } from "../../lib/texts.mjs";
 
 async function run(ctx) {
   const office = await openOffice(ctx, { access: "waiting_room", room: { departure_timeout_s: 1 } });

@@ -9,14 +9,14 @@
 // - Errors are in the user's language.
 // - Controls stay in place, nothing overlaps, and a typist keeps the focus and the draft.
 import { setTimeout as sleep } from "node:timers/promises";
-import { address, chatText, fetchFile, sendFile } from "../../lib/chat.mjs";
-import { strings } from "../../lib/texts.mjs";
-import { open } from "../../lib/browser.mjs";
-import { assert, until } from "../../lib/check.mjs";
-import { seeded } from "../../lib/random.mjs";
-import { all } from "../../network/deployment.mjs";
 import { startAudioServer } from "../../lib/audioserver.mjs";
+import { open } from "../../lib/browser.mjs";
+import { address, chatText, fetchFile, sendFile } from "../../lib/chat.mjs";
+import { assert, until } from "../../lib/check.mjs";
+import { all } from "../../lib/deployment.mjs";
 import { openOffice, say, shows } from "../../lib/meetingservice.mjs";
+import { seeded } from "../../lib/random.mjs";
+import { strings } from "../../lib/texts.mjs";
 import { installDesk } from "./page/desk.mjs";
 import { watchLayout } from "./page/layout.mjs";
 
@@ -214,7 +214,7 @@ class User {
   }
 
   async #suffer(fault, random) {
-    const { office, page, name } = this, { served } = office.deployment;
+    const { office, page, name } = this, { deployment } = office;
     if (fault === "reload") {
       await this.#noteSent();
       await page.reload();
@@ -223,8 +223,8 @@ class User {
     if (fault === "crash") { // one node at a time, and never the one that serves the page and the colleague
       return (office.crash = Promise.resolve(office.crash).then(async () => {
         const region = await page.evaluate(() => globalThis.maille.call?.state.room.self.region) === "nice" ? "nice" : "lyon";
-        await all([served.crash(region), this.#act(random)]);
-        await served.restart(region);
+        await all([deployment.crash(region), this.#act(random)]);
+        await deployment.restart(region);
       }));
     }
     this.#offline = true;

@@ -4,13 +4,13 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import os from "node:os";
 import path from "node:path";
 import { promisify } from "node:util";
-import { address } from "../../lib/chat.mjs";
 import { open } from "../../lib/browser.mjs";
+import { address } from "../../lib/chat.mjs";
 import { assert, until } from "../../lib/check.mjs";
 import { startDisplay } from "../../lib/display.mjs";
+import { openOffice, say, shows } from "../../lib/meetingservice.mjs";
 import { need, start } from "../../lib/program.mjs";
 import { installDevices } from "../../page/devices.mjs";
-import { openOffice, say, shows } from "../../lib/meetingservice.mjs";
 
 const TAB_LIMIT = 40;
 

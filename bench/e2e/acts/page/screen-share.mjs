@@ -6,14 +6,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { KeyboardUser } from "../../lib/accessibility.mjs";
 import { assert, until } from "../../lib/check.mjs";
+import { all } from "../../lib/deployment.mjs";
 import { startDisplay } from "../../lib/display.mjs";
+import { openOffice, PATH, shows } from "../../lib/meetingservice.mjs";
 import { Playback } from "../../lib/playback.mjs";
 import { need } from "../../lib/program.mjs";
-import { all } from "../../network/deployment.mjs";
 import { installDevices } from "../../page/devices.mjs";
-import { median } from "../../weak/figures.mjs";
-import { openOffice, PATH, shows } from "../../lib/meetingservice.mjs";
 import { restingFrame, shareDocument } from "../../page/document.mjs";
+import { median } from "../../weak/figures.mjs";
 
 /** In bit/s. */
 const LINES = { slow: 800_000, slower: 400_000 };

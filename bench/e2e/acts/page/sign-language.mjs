@@ -6,10 +6,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { KeyboardUser } from "../../lib/accessibility.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { strings } from "../../lib/texts.mjs";
 import { PATH, openOffice, shows } from "../../lib/meetingservice.mjs";
-import { installBusyCamera } from "./page/busy-camera.mjs";
+import { strings } from "../../lib/texts.mjs";
 import { shareDocument } from "../../page/document.mjs";
+import { installBusyCamera } from "./page/busy-camera.mjs";
 import { DESK, PHONE, arrive, assertSteady, choose, join, look } from "./visitors.mjs";
 
 const { de, fr } = strings;

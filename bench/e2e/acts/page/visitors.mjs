@@ -2,8 +2,8 @@
 import path from "node:path";
 import { open } from "../../lib/browser.mjs";
 import { assert } from "../../lib/check.mjs";
-import { drawn } from "../../page/drawn.mjs";
 import { shows } from "../../lib/meetingservice.mjs";
+import { drawn } from "../../page/drawn.mjs";
 import { watchLayout } from "./page/layout.mjs";
 
 export const DESK = { viewport: { width: 1440, height: 900 } };

@@ -4,9 +4,9 @@ import path from "node:path";
 import { RoomServiceClient, SipClient } from "livekit-server-sdk";
 import { Baresip } from "../../lib/baresip.mjs";
 import { assert, until } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { BILLED_NUMBER, Kamailio, PASSWORD, PORTS } from "../../lib/kamailio.mjs";
 import { need } from "../../lib/program.mjs";
-import { Served } from "../../lib/served.mjs";
 import { file } from "../../lib/site.mjs";
 import { likeness } from "../../lib/waveform.mjs";
 
@@ -32,14 +32,15 @@ async function begin(ctx) {
       expires_s: 30, // too short for Kamailio
     } },
   ]);
-  const served = (ctx.served = new Served(ctx.binary, ctx.out, "127.0.0.1", Object.keys(SIP_PORTS), (region, certs) => ({
-    drain_s: 5,
-    sip: { port: SIP_PORTS[region], tls_port: SIP_PORTS[region] + 1, cert: `${certs}/node.crt`, key: `${certs}/node.key`, media_ports: "20000-23999", trunks },
-  })));
-  served.env = { SSL_CERT_FILE: ctx.proxy.certificate };
-  ctx.undo.push(() => served.stop());
-  await served.start(40);
-  const api = [served.nodes.paris.http, served.key.name, served.key.secret];
+  const deployment = (ctx.deployment = await Deployment.start(ctx, {
+    regions: Object.keys(SIP_PORTS),
+    env: { SSL_CERT_FILE: ctx.proxy.certificate },
+    settings: ({ region, certs }) => ({
+      drain_s: 5,
+      sip: { port: SIP_PORTS[region], tls_port: SIP_PORTS[region] + 1, cert: `${certs}/node.crt`, key: `${certs}/node.key`, media_ports: "20000-23999", trunks },
+    }),
+  }));
+  const api = [deployment.nodes.paris.http, deployment.key.name, deployment.key.secret];
   Object.assign(ctx, { sip: new SipClient(...api), rooms: new RoomServiceClient(...api) });
 }
 
@@ -112,8 +113,8 @@ async function allTransports(ctx) {
 async function holders(ctx) {
   let found;
   await until("one node has registered each line", 10, async () => {
-    const running = ctx.served.children.map((child) => child.region);
-    const admin = (region) => `http://127.0.0.1:${6789 + 10 * ctx.served.regions.indexOf(region)}`;
+    const running = ctx.deployment.regions.filter((region) => ctx.deployment.child(region));
+    const admin = (region) => ctx.deployment.nodes[region].admin;
     const metrics = await Promise.all(running.map(async (region) => (await fetch(`${admin(region)}/metrics`)).text()));
     found = Object.values(LINES).map((line) => [line, ...running.filter((_, i) => metrics[i].includes(`maille_phone_registered{trunk="${line}"} 1`))]);
     return found.every((entry) => entry.length === 2) || found;
@@ -139,15 +140,15 @@ async function takeover(ctx) {
   };
 
   const victim = (await holders(ctx))[LINES.udp];
-  const survivor = ctx.served.nodes[ctx.served.regions.find((region) => region !== victim)];
-  const rooms = new RoomServiceClient(survivor.http, ctx.served.key.name, ctx.served.key.secret);
+  const survivor = ctx.deployment.nodes[ctx.deployment.regions.find((region) => region !== victim)];
+  const rooms = new RoomServiceClient(survivor.http, ctx.deployment.key.name, ctx.deployment.key.secret);
   for (const [transport, line] of Object.entries(LINES)) await ctx.proxy.logs(`registered ${line} as customer over ${transport}`);
   await callAll(rooms);
   await rooms.deleteRoom(room);
   for (const [phone, line] of calls) await ctx.proxy.logs(`response 200 to BYE from ${line} to ${phone.number} `);
 
   const killed = Date.now();
-  await ctx.served.crash(victim);
+  await ctx.deployment.crash(victim);
   await holders(ctx);
   ctx.report.figure("a killed node's SIP lines are registered again after", `${Date.now() - killed} ms`);
   await callAll(rooms);

@@ -4,9 +4,9 @@ import path from "node:path";
 import { RoomServiceClient, SipClient } from "livekit-server-sdk";
 import { Baresip } from "../../lib/baresip.mjs";
 import { assert, until } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { Person } from "../../lib/people.mjs";
 import { need } from "../../lib/program.mjs";
-import { Served } from "../../lib/served.mjs";
 import { expect, press, SDP, send, sipp, untilBye } from "../../lib/sipp.mjs";
 import { file } from "../../lib/site.mjs";
 import { likeness } from "../../lib/waveform.mjs";
@@ -27,17 +27,18 @@ async function begin(ctx) {
     { name: "company", addresses: ["127.0.0.1"], numbers: [OPEN] },
     { name: "own", addresses: ["127.0.0.1"], numbers: [GUARDED], username: "pbx", password: PASSWORD },
   ];
-  const served = (ctx.served = new Served(ctx.binary, ctx.out, "127.0.0.1", Object.keys(ports), (region, certs) => ({
-    drain_s: 5,
-    sip: { port: ports[region], tls_port: ports[region] + 1, cert: `${certs}/node.crt`, key: `${certs}/node.key`, media_ports: "20000-23999", language: "en", trunks },
-  })));
-  ctx.undo.push(() => served.stop());
-  await served.start(40);
-  const api = [served.nodes.marseille.http, served.key.name, served.key.secret];
+  const deployment = (ctx.deployment = await Deployment.start(ctx, {
+    regions: Object.keys(ports),
+    settings: ({ region, certs }) => ({
+      drain_s: 5,
+      sip: { port: ports[region], tls_port: ports[region] + 1, cert: `${certs}/node.crt`, key: `${certs}/node.key`, media_ports: "20000-23999", language: "en", trunks },
+    }),
+  }));
+  const api = [deployment.nodes.marseille.http, deployment.key.name, deployment.key.secret];
   Object.assign(ctx, { sip: new SipClient(...api), rooms: new RoomServiceClient(...api) });
   await ctx.sip.createSipDispatchRule({ type: "direct", roomName: ctx.room, pin: CODE });
-  const who = { name: "marc", url: `${served.nodes.marseille.ws}?region=marseille`, region: "marseille" };
-  ctx.people.marc = await Person.enter({ ...ctx, key: served.key }, ctx.room, who, { publish: false });
+  const who = { name: "marc", url: `${deployment.nodes.marseille.ws}?region=marseille`, region: "marseille" };
+  ctx.people.marc = await Person.enter({ ...ctx, key: deployment.key }, ctx.room, who, { publish: false });
   await ctx.people.marc.do(10, async (c, bytes) => {
     const audio = new AudioContext();
     const sentence = new AudioBufferSourceNode(audio, { buffer: await audio.decodeAudioData(new Uint8Array(bytes).buffer), loop: true });
@@ -140,7 +141,7 @@ async function again(ctx) {
   await heard(ctx, "630");
   first.press("*6");
   await microphone(ctx, "630", "is muted", (m) => m?.muted === true);
-  await ctx.served.crash("paris");
+  await ctx.deployment.crash("paris");
   const second = await callIn(ctx, "630", `${OPEN}@127.0.0.1:${ports.lyon}`);
   await microphone(ctx, "630", "is back", (m) => m?.muted === false && m.energy > 0);
   await ctx.rooms.removeParticipant(ctx.room, "sip_630");

@@ -5,9 +5,9 @@ import path from "node:path";
 import { EgressClient, EgressStatus, EncodingOptions, SegmentedFileOutput } from "livekit-server-sdk";
 import { open } from "../../lib/browser.mjs";
 import { assert, Hopeless, until } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { Person } from "../../lib/people.mjs";
 import { need } from "../../lib/program.mjs";
-import { Served } from "../../lib/served.mjs";
 import { file } from "../../lib/site.mjs";
 import { standing } from "../../lib/standing.mjs";
 
@@ -35,25 +35,23 @@ function play(url) {
 /** Returns the seconds of media in each stretch of a playlist between discontinuities. */
 const stretches = (playlist) => playlist.split("#EXT-X-DISCONTINUITY\n").map((part) => [...part.matchAll(/#EXTINF:([\d.]+)/g)].reduce((sum, m) => sum + Number(m[1]), 0));
 
-async function enter(ctx, served, name, region, rgb) {
-  const who = { name, url: `${served.nodes[region].ws}?region=${region}`, region };
-  ctx.people[name] = await Person.enter({ ...ctx, key: served.key }, ctx.room, who, { publish: false });
+async function enter(ctx, deployment, name, region, rgb) {
+  const who = { name, url: `${deployment.nodes[region].ws}?region=${region}`, region };
+  ctx.people[name] = await Person.enter({ ...ctx, key: deployment.key }, ctx.room, who, { publish: false });
   await ctx.people[name].ask(10, "paint", rgb, 320, 180, { simulcast: false });
 }
 
 async function acrossKill(ctx) {
   need("ffmpeg");
-  const dir = path.join(ctx.out, ctx.room);
-  const served = new Served(ctx.binary, ctx.out, "127.0.0.1", ["paris", "lyon", "marseille"], () => ({ drain_s: 1, record: { dir } }));
-  ctx.undo.push(() => served.stop());
-  await served.start(40);
-  await enter(ctx, served, "ada", "paris", [200, 40, 40]);
-  const egress = new EgressClient(served.nodes.marseille.http, served.key.name, served.key.secret);
+  const dir = path.join(ctx.out, ctx.room, "recordings");
+  const deployment = await Deployment.start(ctx, { settings: () => ({ drain_s: 1, record: { dir } }) });
+  await enter(ctx, deployment, "ada", "paris", [200, 40, 40]);
+  const egress = new EgressClient(deployment.nodes.marseille.http, deployment.key.name, deployment.key.secret);
   const segments = new SegmentedFileOutput({ filenamePrefix: "tv/session", playlistName: "all.m3u8", segmentDuration: 1 });
   const encodingOptions = new EncodingOptions({ width: 320, height: 180, framerate: FPS });
   // Only Paris serves the room so far, so it records.
   const { egressId } = await egress.startRoomCompositeEgress(ctx.room, { segments }, { layout: "grid", encodingOptions });
-  await enter(ctx, served, "lise", "lyon", [40, 200, 40]);
+  await enter(ctx, deployment, "lise", "lyon", [40, 200, 40]);
 
   const viewer = await open(ctx.browser, "viewer", ctx.site.url, ctx.out);
   ctx.undo.push(() => viewer.close());
@@ -65,7 +63,7 @@ async function acrossKill(ctx) {
   await viewer.page.evaluate(play, "/tv/all.m3u8");
 
   standing.allow({ reconnects: ["ada"] });
-  await served.crash("paris");
+  await deployment.crash("paris");
   const before = await playlist();
   await until("the playlist continues after a discontinuity", 10, lasts(1, 1));
   await egress.stopEgress(egressId);

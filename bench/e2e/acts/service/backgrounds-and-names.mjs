@@ -3,17 +3,17 @@
 import { deepStrictEqual as equal } from "node:assert";
 import { readFile } from "node:fs/promises";
 import path from "node:path";
+import { DESKTOP, KeyboardUser } from "../../lib/accessibility.mjs";
+import { startAudioServer } from "../../lib/audioserver.mjs";
+import { open } from "../../lib/browser.mjs";
+import { assert, Skip, until } from "../../lib/check.mjs";
+import { openOffice, shows } from "../../lib/meetingservice.mjs";
+import { arrive, fillIn, join, press } from "../../lib/pageactions.mjs";
+import { need } from "../../lib/program.mjs";
+import { countFrames, stageDevices } from "../../page/effects.mjs";
 import { callIn } from "../council/chamber.mjs";
 import { CORNERS, writeImages } from "./background-images.mjs";
 import { cornerColours, countOutgoing, storedSize } from "./page/backgrounds.mjs";
-import { countFrames, stageDevices } from "../../page/effects.mjs";
-import { arrive, fillIn, join, press } from "../../lib/pageactions.mjs";
-import { DESKTOP, KeyboardUser } from "../../lib/accessibility.mjs";
-import { open } from "../../lib/browser.mjs";
-import { assert, Skip, until } from "../../lib/check.mjs";
-import { need } from "../../lib/program.mjs";
-import { startAudioServer } from "../../lib/audioserver.mjs";
-import { openOffice, shows } from "../../lib/meetingservice.mjs";
 
 const FRENCH = { ...DESKTOP, locale: "fr-FR", acceptDownloads: true };
 /** Of 255, in each channel. Encoders and colour conversions shift a colour by less. */
@@ -21,7 +21,7 @@ const COLOUR_TOLERANCE = 40;
 /** The corners of the scene "night". */
 const NIGHT = [[22, 36, 64], [58, 62, 116], [42, 102, 132], [62, 88, 126]];
 
-const linkTo = ({ deployment }, link) => deployment.served.nodes.paris.page + link;
+const linkTo = ({ deployment }, link) => deployment.nodes.paris.page + link;
 
 async function visitInFrench(ctx, name, link) {
   const { deployment } = ctx.office;

@@ -1,7 +1,7 @@
 // A jury deliberates while its candidate is out of the room. The candidate uses the browser under test.
 import { setTimeout as sleep } from "node:timers/promises";
 import { assert, until } from "../../lib/check.mjs";
-import { cli } from "../../lib/cluster.mjs";
+import { cli } from "../../lib/cli.mjs";
 import { say, shows } from "../../lib/meetingservice.mjs";
 import { arrive, fillIn, join, press, setUp } from "../../lib/pageactions.mjs";
 
@@ -42,7 +42,7 @@ async function order({ chair }, label) {
 async function start(ctx, browser) {
   const cluster = { regions: ["paris", "lyon", "brest"], room: { departure_timeout_s: 1 } };
   const { tested, other, hostURL, deployment, meeting } = await setUp(ctx, browser, "link", cluster);
-  const guestURL = deployment.served.nodes.lyon.page + meeting.guest;
+  const guestURL = deployment.nodes.lyon.page + meeting.guest;
   ctx.chair = await join(await arrive(ctx, other, "chair", hostURL));
   await press(ctx.chair, "#people-toggle");
   ctx.candidate = await join(await arrive(ctx, tested, "candidate", guestURL));
@@ -99,7 +99,7 @@ async function adjourn(ctx) {
   await shows(chair, "#consequence", "even if everyone leaves");
   await chair.screenshot({ path: `${ctx.out}/jury-leaves.png` });
   await press(chair, "#just-leave");
-  const admin = new URL(office.deployment.served.nodes.paris.admin).host;
+  const admin = new URL(office.deployment.nodes.paris.admin).host;
   const rooms = () => cli(ctx.binary, "room", "list", "--admin", admin);
   await until("the room closes", 30, async () => !(await rooms()).includes(office.meeting.room));
   await sleep(TWO_POLLS);

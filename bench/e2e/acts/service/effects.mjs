@@ -3,8 +3,8 @@ import { readFile } from "node:fs/promises";
 import path from "node:path";
 import { assert, Skip, until } from "../../lib/check.mjs";
 import { shows } from "../../lib/meetingservice.mjs";
-import { countFrames, level, stageDevices } from "../../page/effects.mjs";
 import { arrive, inBackground, join, LOCAL_NAME, press, setOption, setUp } from "../../lib/pageactions.mjs";
+import { countFrames, level, stageDevices } from "../../page/effects.mjs";
 
 async function enter(ctx, browser) {
   const { tested, other, guestURL } = await setUp(ctx, browser);

@@ -3,11 +3,11 @@ import { execFile } from "node:child_process";
 import { mkdir, readdir, rm, statfs } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
-import { strings } from "../../lib/texts.mjs";
 import { open } from "../../lib/browser.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { need } from "../../lib/program.mjs";
 import { openOffice, shows } from "../../lib/meetingservice.mjs";
+import { need } from "../../lib/program.mjs";
+import { strings } from "../../lib/texts.mjs";
 
 const exec = promisify(execFile);
 const CHUNK_S = 5;
@@ -24,7 +24,7 @@ async function run(ctx) {
   const chunks = (count) => until(`${count} chunks are stored`, 15, async () => (await stored(".unfinished", ".mkv")).length >= count);
 
   const office = await openOffice(ctx, { settings: () => ({ meetings: { enabled: true }, record: { dir: disk }, drain_s: 1 }) });
-  const { served, out } = office.deployment;
+  const { deployment } = office, { out } = deployment;
   const { view: { page: host } } = await office.enter("host", { link: office.meeting.host });
   const visitor = await open(await office.deployment.chromium(), "visitor", office.guestURL, out);
   for (const button of ["#microphone", "#camera", "#host-toggle", "#record"]) await host.click(button);
@@ -33,11 +33,11 @@ async function run(ctx) {
   await visitor.page.close();
 
   await chunks(2);
-  const server = served.child("paris");
+  const server = deployment.child("paris");
   server.kill("SIGTERM");
   await server.ended;
-  await served.crash("paris"); // forgets the process
-  await served.restart("paris");
+  await deployment.crash("paris"); // forgets the process
+  await deployment.restart("paris");
   await chunks((await stored(".unfinished", ".mkv")).length + 3);
   assert(!(await host.isVisible("#recording-interrupted")), "a restart is reported as the end of the recording");
 

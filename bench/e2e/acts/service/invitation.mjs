@@ -4,9 +4,9 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import ICAL from "ical.js";
 import { assert, until } from "../../lib/check.mjs";
-import { visit } from "../../lib/visit.mjs";
 import { say, shows } from "../../lib/meetingservice.mjs";
 import { arrive, download, fillIn, join, press, setUp } from "../../lib/pageactions.mjs";
+import { visit } from "../../lib/visit.mjs";
 
 const YEAR = new Date().getFullYear() + 1;
 /** With summer time in either hemisphere, without any, and with changes that follow no yearly rule. */

@@ -4,9 +4,9 @@ import path from "node:path";
 import { DESKTOP, KeyboardUser } from "../../lib/accessibility.mjs";
 import { open } from "../../lib/browser.mjs";
 import { assert, until } from "../../lib/check.mjs";
+import { PORT } from "../../lib/identityproviders.mjs";
 import { signIn, startProvider } from "../../lib/provider.mjs";
 import { strings } from "../../lib/texts.mjs";
-import { PORT } from "../../lib/identityproviders.mjs";
 import { TownHall } from "../../lib/townhall.mjs";
 
 const { en } = strings;
@@ -42,7 +42,7 @@ async function startStandardProvider(ctx, url, origin) {
 
 async function create(ctx) {
   const { origin, deployment } = ctx.hall = await TownHall.open(ctx, startStandardProvider, ["paris"], {});
-  ctx.node = deployment.served.child("paris");
+  ctx.node = deployment.child("paris");
   const { page } = ctx.host = await visit(ctx, "host", `${origin}/m/`, DESKTOP.viewport);
   await signIn(page, "host@example.org");
   await page.setViewportSize(PHONES[1]);

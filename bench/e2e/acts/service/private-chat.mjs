@@ -1,11 +1,11 @@
 // Private messages and files as their users meet them. Each screen is checked with axe-core, and saved in the sizes of
 // a desktop and a phone.
 import { readFile } from "node:fs/promises";
-import { Rig, deploy, identityOf, leave } from "../encryption/rig.mjs";
 import { DESKTOP, KeyboardUser } from "../../lib/accessibility.mjs";
+import { address, chatText, fetchFile, reads, sendFile } from "../../lib/chat.mjs";
 import { assert, until } from "../../lib/check.mjs";
 import { say, shows } from "../../lib/meetingservice.mjs";
-import { address, chatText, fetchFile, reads, sendFile } from "../../lib/chat.mjs";
+import { Rig, deploy, identityOf, leave } from "../encryption/rig.mjs";
 
 const context = { ...DESKTOP, locale: "fr-FR" };
 const PHOTO = new URL("../../../../docs/meeting.jpg", import.meta.url).pathname;
@@ -199,7 +199,7 @@ async function loseNode({ rig, host, user, findings }) {
   await address(host.view.page, "Tout le monde");
   await sendFile(host.view.page, { name: "plan.pdf", content: "0123456789", repeat: 400_000 });
   await reads(user.page, "plan.pdf");
-  await rig.deployment.served.crash("paris");
+  await rig.deployment.crash("paris");
   assert((await fetchFile(user.page, "plan.pdf", 30)).size === 4e6, "the file is cut");
   assert((await fetchFile(user.page, "notes.txt")).start === "Les notes", "the group's file is lost");
   assert(!findings.size, [...findings].join("\n"));

@@ -5,9 +5,9 @@ import { readFile } from "node:fs/promises";
 import { DESKTOP, KeyboardUser, REFLOW_VIEWPORT } from "../../lib/accessibility.mjs";
 import { launch, open } from "../../lib/browser.mjs";
 import { assert, until } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { speakingMicrophone, startModels } from "../../lib/models.mjs";
 import { startProvider } from "../../lib/provider.mjs";
-import { Served } from "../../lib/served.mjs";
 import { strings } from "../../lib/texts.mjs";
 
 const SCREENSHOTS = Boolean(process.env.SCREENSHOTS);
@@ -29,28 +29,25 @@ function refuseCamera() {
 async function start(ctx, hostLanguage, guestLanguage) {
   const provider = await startProvider([ORIGIN]), models = await startModels(SENTENCE, MINUTES);
   ctx.undo.push(provider.close, models.close);
-  const served = new Served(ctx.binary, ctx.out, "127.0.0.1", ["paris"], () => ({
-    room: { max_participants: 2 },
-    meetings: { oidc: provider.oidc, dial_in_number: "+33 1 99 00 12 34" },
-    transcribe: { url: models.url, minutes: { url: models.url } },
-  }));
-  ctx.undo.push(() => served.stop());
+  await Deployment.start(ctx, {
+    regions: ["paris"],
+    settings: () => ({
+      room: { max_participants: 2 },
+      meetings: { oidc: provider.oidc, dial_in_number: "+33 1 99 00 12 34" },
+      transcribe: { url: models.url, minutes: { url: models.url } },
+    }),
+  });
   const findings = new Set();
-  async function openUsers() {
-    const browser = await launch({ more: [await speakingMicrophone(ctx.out)] });
-    ctx.undo.push(() => browser.close());
-    await ready;
-    return Promise.all(["host", "guest", "latecomer"].map(async (name) => {
-      const options = name === "host" ? { locale: hostLanguage, timezoneId: "Europe/Paris", ...DESKTOP }
-        : { locale: guestLanguage, timezoneId: "America/Martinique", viewport: REFLOW_VIEWPORT, colorScheme: "dark" };
-      const view = await open(browser, `screens-${name}`, `${ORIGIN}/readyz`, ctx.out, options);
-      if (name !== "host") await view.page.addInitScript(refuseCamera);
-      const texts = strings[options.locale];
-      return Object.assign(new KeyboardUser(view, findings, SCREENSHOTS ? ctx.out : undefined), { texts });
-    }));
-  }
-  const ready = served.start(20);
-  [ctx.guests] = await Promise.all([openUsers(), ready]);
+  const browser = await launch({ more: [await speakingMicrophone(ctx.out)] });
+  ctx.undo.push(() => browser.close());
+  ctx.guests = await Promise.all(["host", "guest", "latecomer"].map(async (name) => {
+    const options = name === "host" ? { locale: hostLanguage, timezoneId: "Europe/Paris", ...DESKTOP }
+      : { locale: guestLanguage, timezoneId: "America/Martinique", viewport: REFLOW_VIEWPORT, colorScheme: "dark" };
+    const view = await open(browser, `screens-${name}`, `${ORIGIN}/readyz`, ctx.out, options);
+    if (name !== "host") await view.page.addInitScript(refuseCamera);
+    const texts = strings[options.locale];
+    return Object.assign(new KeyboardUser(view, findings, SCREENSHOTS ? ctx.out : undefined), { texts });
+  }));
   const [host, guest, latecomer] = ctx.guests;
   ctx.screens = { host, guest, latecomer, findings, models };
 }

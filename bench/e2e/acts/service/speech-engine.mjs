@@ -7,10 +7,10 @@ import path from "node:path";
 import { promisify } from "node:util";
 import { launch } from "../../lib/browser.mjs";
 import { assert, Skip, until } from "../../lib/check.mjs";
-import { cli } from "../../lib/cluster.mjs";
+import { cli } from "../../lib/cli.mjs";
 import { downloadedText } from "../../lib/libreoffice.mjs";
-import { need, start } from "../../lib/program.mjs";
 import { openOffice } from "../../lib/meetingservice.mjs";
+import { need, start } from "../../lib/program.mjs";
 
 const SOUND = "/usr/share/asterisk/sounds/fr/conf-waitforleader.g722", WORDS = "La conférence débutera";
 const CORRECTION = "Le budget <b>2027</b> est voté.";
@@ -124,13 +124,13 @@ async function killSpeakersNode(ctx) {
   }, WORDS);
   const count = () => host.do(5, (client) => client.sentences.size);
   await until("three sentences are subtitled", 90, async () => await count() >= 3);
-  await deployment.served.crash("lyon");
+  await deployment.crash("lyon");
   const before = await count(), killed = Date.now();
   await until("the subtitles continue", 60, async () => await count() > before);
   ctx.report.figure("subtitles after a failover", `${Date.now() - killed} ms`);
   await until("another sentence is subtitled", 30, async () => await count() > before + 1);
   const subtitled = await count();
-  await cli(ctx.binary, "room", "close", meeting.room, "--admin", new URL(deployment.served.nodes.paris.admin).host);
+  await cli(ctx.binary, "room", "close", meeting.room, "--admin", new URL(deployment.nodes.paris.admin).host);
   await until("the transcript has every sentence but the one that the failure has cut", 120, async () => {
     const file = (await readdir(dir, { recursive: true }).catch(() => [])).find((name) => name.endsWith(".vtt"));
     const text = file ? await readFile(path.join(dir, file), "utf8") : "no file";

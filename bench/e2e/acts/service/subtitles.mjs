@@ -7,9 +7,9 @@ import path from "node:path";
 import { promisify } from "node:util";
 import { AgentDispatchClient } from "livekit-server-sdk";
 import { assert, Skip, until } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { Person } from "../../lib/people.mjs";
 import { need, start } from "../../lib/program.mjs";
-import { Served } from "../../lib/served.mjs";
 
 const SOUNDS = "/usr/share/asterisk/sounds/en";
 const SPEECH_PORT = 7871;
@@ -76,18 +76,19 @@ async function setUp(ctx) {
   if (!process.env.SPEECH_SERVER) throw new Skip("needs SPEECH_SERVER=$(bench/speech/install.sh whisper-tiny)");
   if (!existsSync(`${SOUNDS}/agent-pass.g722`)) throw new Skip("needs the package asterisk-core-sounds-en-g722");
   start(ctx, "whisper", process.env.SPEECH_SERVER, ["--port", SPEECH_PORT, "--audio-ctx", AUDIO_CONTEXT]);
-  const dir = path.join(ctx.out, ctx.room);
-  const served = new Served(ctx.binary, ctx.out, "127.0.0.1", Object.values(REGIONS), () => ({ drain_s: 1, record: { dir }, transcribe: { url: `${SPEECH_URL}/v1` } }));
-  ctx.undo.push(() => served.stop());
-  await served.start(40);
+  const dir = path.join(ctx.out, ctx.room, "recordings");
+  const deployment = await Deployment.start(ctx, {
+    regions: Object.values(REGIONS),
+    settings: () => ({ drain_s: 1, record: { dir }, transcribe: { url: `${SPEECH_URL}/v1` } }),
+  });
   await until("the speech server is ready", 10, () => fetch(`${SPEECH_URL}/health`).then((res) => res.ok, String));
   await Promise.all(Object.entries(REGIONS).map(async ([name, region]) => {
-    const who = { name, region, url: `${served.nodes[region].ws}?region=${region}` };
-    const person = (ctx.people[name] = await Person.enter({ ...ctx, key: served.key }, ctx.room, who, { publish: false }));
+    const who = { name, region, url: `${deployment.nodes[region].ws}?region=${region}` };
+    const person = (ctx.people[name] = await Person.enter({ ...ctx, key: deployment.key }, ctx.room, who, { publish: false }));
     assert(person.joined.server.region === region, `${name} is in ${person.joined.server.region}`);
     await person.do(10, prepare, await Promise.all(clipsOf(name)));
   }));
-  const api = new AgentDispatchClient(served.nodes.paris.http, served.key.name, served.key.secret);
+  const api = new AgentDispatchClient(deployment.nodes.paris.http, deployment.key.name, deployment.key.secret);
   const { id } = await api.createDispatch(ctx.room, "multi-user-transcriber", { metadata: JSON.stringify({ language: "en", transcript: true }) });
   ctx.transcription = { dir, stop: () => api.deleteDispatch(id, ctx.room) };
   for (const person of Object.values(ctx.people)) await until(`${person.name} is notified`, 5, async () => (await notices(person)).includes("running"));

@@ -7,12 +7,12 @@ import { buffer } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { DESKTOP, KeyboardUser } from "../../lib/accessibility.mjs";
+import { startAudioServer } from "../../lib/audioserver.mjs";
 import { open } from "../../lib/browser.mjs";
 import { assert, until } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { need } from "../../lib/program.mjs";
 import { shows } from "../../lib/visit.mjs";
-import { Deployment } from "../../network/deployment.mjs";
-import { startAudioServer } from "../../lib/audioserver.mjs";
 
 /** What the two people at the shared microphone say in every utterance. */
 const TURNS = { A: "Je propose de voter. Qui est pour ?", B: "Moi, sans réserve." };
@@ -283,12 +283,12 @@ const editing = (browserName) => async (ctx) => {
     chromiumFlags: [`--use-file-for-fake-audio-capture=${await councilRecording(ctx)}`],
     firefoxEnv: browserName === "Firefox" ? await startAudioServer(ctx) : undefined,
     firefoxPrefs: { "security.mixed_content.upgrade_display_content": false }, // the origin only counts as secure
-    async settings(network, region) {
+    async settings({ network, region }) {
       const url = `http://${network.sites[region].ipv4}:${await network.serve(region, diarizer.port)}/v1`;
       return { meetings: { enabled: true }, transcribe: { url, diarize: true, whole_utterances: true } };
     },
   });
-  const link = deployment.served.nodes.paris.page + (await deployment.createMeeting()).host;
+  const link = deployment.nodes.paris.page + (await deployment.createMeeting()).host;
   const visit = async (browser, name, options, url = link) => {
     const view = await open(await browser, name, url, deployment.out, options);
     ctx.undo.push(view.close);

@@ -1,9 +1,9 @@
 // A Chromium host and a Firefox guest in a meeting that simulated participants have entered by its link.
 import path from "node:path";
 import { until } from "../../lib/check.mjs";
+import { openOffice } from "../../lib/meetingservice.mjs";
 import { start } from "../../lib/program.mjs";
 import { openPanel, shows, visit } from "../../lib/visit.mjs";
-import { openOffice } from "../../lib/meetingservice.mjs";
 
 const AUDIENCE = 30;
 

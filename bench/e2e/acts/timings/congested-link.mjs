@@ -1,11 +1,11 @@
 // A client whose path to its node is narrow, in a network namespace of its own, and
 // one behind a firewall that lets no UDP pass. The nodes listen on the near end of a
 // virtual cable, the publisher is in another region.
-import { assert, until } from "../../lib/check.mjs";
 import { launch } from "../../lib/browser.mjs";
+import { assert, until } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { here, Namespace } from "../../lib/namespace.mjs";
 import { Person } from "../../lib/people.mjs";
-import { Served } from "../../lib/served.mjs";
 import { site } from "../../lib/site.mjs";
 import { standing } from "../../lib/standing.mjs";
 
@@ -22,9 +22,11 @@ async function enter(ctx) {
   const ns = await Namespace.open();
   ctx.undo.push(() => ns.close());
   ctx.ns = ns;
-  const served = new Served(ctx.binary, ctx.out, here, ["paris", "lyon"], () => ({ region_learning: "off" }));
-  ctx.undo.push(() => served.stop());
-  await served.start(40);
+  const deployment = await Deployment.start(ctx, {
+    address: here,
+    regions: ["paris", "lyon"],
+    settings: () => ({ region_learning: "off" }),
+  });
   const page = await site({}, here);
   ctx.undo.push(async () => page.close());
   const browser = await launch({
@@ -32,10 +34,10 @@ async function enter(ctx) {
     more: [`--unsafely-treat-insecure-origin-as-secure=${new URL(page.url).origin}`],
   });
   ctx.undo.push(() => browser.close());
-  const { key, nodes } = served;
+  const { key, nodes } = deployment;
   const outside = { ...ctx, key };
   const inside = { ...ctx, key, site: page, browser };
-  Object.assign(ctx, { inside, served });
+  Object.assign(ctx, { inside, deployment });
   ctx.people.bea = await Person.enter(outside, ctx.room, { name: "bea", url: nodes.lyon.ws, region: "lyon" }, { publish: false });
   await ctx.people.bea.ask(10, "microphone", true);
   // Noise, so that every layer takes the bits it may; 180, 360 and 540 lines.
@@ -111,7 +113,7 @@ async function tcp(ctx) {
   try {
     for (const v0 of [false, true]) {
       const name = v0 ? "tom" : "tim";
-      const p = await Person.enter(ctx.inside, ctx.room, { name, url: ctx.served.nodes.paris.ws, region: "paris", v0 });
+      const p = await Person.enter(ctx.inside, ctx.room, { name, url: ctx.deployment.nodes.paris.ws, region: "paris", v0 });
       ctx.people[name] = p;
       await until(`${name} sees and hears bea without UDP`, 15, async () => {
         const all = await p.received();

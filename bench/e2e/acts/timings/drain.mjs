@@ -1,6 +1,7 @@
 // An operator drains a node under a meeting: its people go on elsewhere, and nobody loses much.
+import { nodes } from "../../lib/addresses.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
+import { cli } from "../../lib/cli.mjs";
 import { assertHybrid } from "../../lib/keyexchange.mjs";
 import { others, Person } from "../../lib/people.mjs";
 
@@ -36,13 +37,13 @@ const watchGaps = (c) => {
   }
 };
 
-const people = async (ctx, node) => JSON.parse(await ctx.cluster.cli("room", "show", ctx.room, "--json")).nodes.find((n) => n.node === node)?.participants.length ?? 0;
+const people = async (ctx, node) => JSON.parse(await cli(ctx.binary, "room", "show", ctx.room, "--json")).nodes.find((n) => n.node === node)?.participants.length ?? 0;
 
 async function drain(ctx) {
   const all = Object.values(ctx.people);
   for (const p of all) await p.do(5, watchGaps);
   const sids = await Promise.all(all.map((p) => p.do(5, (c) => c.room.localParticipant.sid)));
-  const said = await ctx.cluster.cli("node", "drain", "paris", "--wait");
+  const said = await cli(ctx.binary, "node", "drain", "paris", "--wait");
   assert(/0 participants/.test(said), `drain said: ${said}`);
   assert((await fetch(`${nodes.paris.http}/readyz`)).status === 503, "a draining node tells load balancers that it is ready");
   for (const p of all) {
@@ -63,10 +64,10 @@ async function drain(ctx) {
 }
 
 async function undrain(ctx) {
-  await ctx.cluster.cli("node", "undrain", "paris");
+  await cli(ctx.binary, "node", "undrain", "paris");
   await until("paris is ready again", 10, async () => (await fetch(`${nodes.paris.http}/readyz`)).status === 200);
   ctx.people.zoe = await Person.enter(ctx, `${ctx.room}-after`, { name: "zoe", url: nodes.paris.ws, region: "paris" });
-  const shown = JSON.parse(await ctx.cluster.cli("room", "show", `${ctx.room}-after`, "--json"));
+  const shown = JSON.parse(await cli(ctx.binary, "room", "show", `${ctx.room}-after`, "--json"));
   assert(shown.nodes.some((n) => n.node === "paris" && n.participants.length === 1), "nobody is placed on the node after the drain");
 }
 

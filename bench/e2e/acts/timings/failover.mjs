@@ -1,10 +1,10 @@
 // Audio gaps when a media node is lost without a TCP reset. lib/timings.mjs has the limits.
 import { setTimeout as sleep } from "node:timers/promises";
 import { assert, until } from "../../lib/check.mjs";
+import { all, Deployment } from "../../lib/deployment.mjs";
 import { assertHybrid } from "../../lib/keyexchange.mjs";
 import { others } from "../../lib/people.mjs";
 import { standing } from "../../lib/standing.mjs";
-import { all, Deployment } from "../../network/deployment.mjs";
 
 // VICTIM's name sorts first, so it starts as the Raft leader. Its participants move to NEIGHBOUR, which is nearest.
 const [ENTRY, VICTIM, NEIGHBOUR] = ["paris", "lyon", "marseille"];
@@ -83,7 +83,7 @@ async function measure(ctx, what, fault) {
   }
   const left = await ctx.people.host.seen({ type: "left" });
   assert(left.length === 0, `sessions ended instead of resuming: ${JSON.stringify(left)}`);
-  await assertHybrid(ctx, ctx.affected, ctx.deployment.served.nodes[ENTRY].admin);
+  await assertHybrid(ctx, ctx.affected, ctx.deployment.nodes[ENTRY].admin);
 }
 
 async function unplug({ deployment: { network } }, region) {
@@ -93,13 +93,13 @@ async function unplug({ deployment: { network } }, region) {
   }
 }
 
-const freeze = (ctx) => { ctx.deployment.served.child(VICTIM).kill("SIGSTOP"); }; // its result awaits the exit
+const freeze = (ctx) => { ctx.deployment.child(VICTIM).kill("SIGSTOP"); }; // its result awaits the exit
 
 /** The standing checks fail this case if a participant reconnects. */
 async function pause(ctx) {
   freeze(ctx);
   await sleep(PAUSE_MS);
-  ctx.deployment.served.child(VICTIM).kill("SIGCONT");
+  ctx.deployment.child(VICTIM).kill("SIGCONT");
   await gaps(ctx, Date.now());
 }
 
@@ -108,7 +108,7 @@ async function loseDestination(ctx) {
   const { deployment } = ctx;
   await deployment.network.cut(NEIGHBOUR, "chromium");
   await measure(ctx, "destination lost", async () => {
-    await deployment.served.crash(VICTIM);
+    await deployment.crash(VICTIM);
     await all(ctx.affected.map((p) => p.view.page.waitForFunction((region) => {
       const { engine } = window.client.room;
       return engine.latestJoinResponse.serverInfo.region === region && engine.pcManager.publisher.getConnectionState() === "connecting";

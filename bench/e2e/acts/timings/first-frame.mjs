@@ -1,5 +1,5 @@
 // How soon a newcomer sees the first video frame, on one node and across regions.
-import { nodes } from "../../lib/cluster.mjs";
+import { nodes } from "../../lib/addresses.mjs";
 import { Person } from "../../lib/people.mjs";
 import { token } from "../../lib/token.mjs";
 

@@ -2,8 +2,8 @@
 // microphone start at once, as in every meeting app. Chromium sends the upper simulcast
 // layers only once it estimates that its uplink carries them.
 import { spawn } from "node:child_process";
+import { nodes } from "../../lib/addresses.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
 import { Person } from "../../lib/people.mjs";
 
 const CAMERA = { width: 1280, height: 720, frameRate: 15 };

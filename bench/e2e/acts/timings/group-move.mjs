@@ -4,9 +4,9 @@ import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { until } from "../../lib/check.mjs";
-import { file } from "../../lib/site.mjs";
-import { all } from "../../network/deployment.mjs";
+import { all } from "../../lib/deployment.mjs";
 import { openOffice } from "../../lib/meetingservice.mjs";
+import { file } from "../../lib/site.mjs";
 
 export const SENTENCE = file("../../node/sip/prompts/fr/code.opus");
 const ROUNDS = 4;
@@ -58,7 +58,7 @@ async function measure(ctx) {
   const pair = [await enter("Chromium", { region: "lyon" }), await enter("Firefox", { browser: "firefox" })];
   await converse(pair);
   const [, id, host] = meeting.host.match(/\/m\/([^/]+)\/.*#host=(.+)/);
-  const post = (route, body, pass) => fetch(`${deployment.served.nodes.brest.http}/m/api/meetings/${id}/${route}`,
+  const post = (route, body, pass) => fetch(`${deployment.nodes.brest.http}/m/api/meetings/${id}/${route}`,
     { method: "POST", body: JSON.stringify(body), headers: pass ? { Authorization: `Bearer ${pass}` } : {} });
   const { pass } = await (await post("open", { host })).json();
   const members = await all(pair.map((person) => person.do(5, ({ session }) => session.roster.self.identity)));

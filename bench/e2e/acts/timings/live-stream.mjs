@@ -7,9 +7,9 @@ import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { EgressClient, EncodingOptions, ImageOutput, SegmentedFileOutput, StreamOutput } from "livekit-server-sdk";
 import { assert, Hopeless, until } from "../../lib/check.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { Person } from "../../lib/people.mjs";
 import { need, start } from "../../lib/program.mjs";
-import { Served } from "../../lib/served.mjs";
 import { standing } from "../../lib/standing.mjs";
 
 const run = promisify(execFile);
@@ -53,23 +53,23 @@ function receive(ctx, protocol, name = protocol) {
 const longestStep = (times) => Math.max(...times.slice(1).map((t, i) => t - times[i]));
 
 async function enter(ctx, name, region, rgb) {
-  const who = { name, url: `${ctx.served.nodes[region].ws}?region=${region}`, region };
-  const person = (ctx.people[name] = await Person.enter({ ...ctx, key: ctx.served.key }, ctx.room, who, { publish: false }));
+  const who = { name, url: `${ctx.deployment.nodes[region].ws}?region=${region}`, region };
+  const person = (ctx.people[name] = await Person.enter({ ...ctx, key: ctx.deployment.key }, ctx.room, who, { publish: false }));
   await person.ask(10, "paint", rgb, 320, 180, { simulcast: false });
   return person;
 }
 
 async function begin(ctx) {
   need("ffmpeg");
-  ctx.stored = path.join(ctx.out, ctx.room);
-  const served = (ctx.served = new Served(ctx.binary, ctx.out, "127.0.0.1", ["paris", "lyon", "marseille"], (region) => ({ drain_s: 1, record: { dir: path.join(ctx.stored, region) } })));
-  ctx.undo.push(() => served.stop());
-  await served.start(40);
+  ctx.stored = path.join(ctx.out, ctx.room, "recordings");
+  const deployment = (ctx.deployment = await Deployment.start(ctx, {
+    settings: ({ region }) => ({ drain_s: 1, record: { dir: path.join(ctx.stored, region) } }),
+  }));
   const chair = await enter(ctx, "chair", "paris", [200, 40, 40]);
   await chair.ask(10, "microphone", true);
   await chair.ask(5, "hum", 440);
   ctx.receivers = Object.keys(servers).map((protocol) => receive(ctx, protocol));
-  ctx.egress = new EgressClient(served.nodes.marseille.http, served.key.name, served.key.secret);
+  ctx.egress = new EgressClient(deployment.nodes.marseille.http, deployment.key.name, deployment.key.secret);
   // Only Paris serves the room so far, so it records.
   const outputs = {
     stream: new StreamOutput({ urls: [servers.rtmp.url] }),
@@ -86,7 +86,7 @@ async function begin(ctx) {
 async function withoutGap(ctx) {
   for (const r of ctx.receivers) await r.has(KILL_AT_S);
   standing.allow({ reconnects: ["lise"] });
-  await ctx.served.crash("lyon");
+  await ctx.deployment.crash("lyon");
   await ctx.egress.updateLayout(ctx.egressId, "single-speaker");
   for (const r of ctx.receivers) await r.has(watchSeconds(ctx) + SETTLE_S);
   for (const { protocol, tracks, file } of ctx.receivers) {
@@ -119,9 +119,9 @@ async function stored(ctx) {
 }
 
 async function continued(ctx) {
-  await ctx.served.restart("lyon");
+  await ctx.deployment.restart("lyon");
   standing.allow({ reconnects: ["chair"] });
-  await ctx.served.crash("paris");
+  await ctx.deployment.crash("paris");
   const killed = Date.now();
   const again = [];
   for (const { child, protocol } of ctx.receivers) { // ffmpeg takes one connection only

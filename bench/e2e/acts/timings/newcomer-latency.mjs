@@ -1,7 +1,7 @@
 // Who joins soon after somebody else is shown the pictures since the last keyframe at once. They
 // are up to 2 s old, and must not make the browser show all later ones late.
+import { nodes } from "../../lib/addresses.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { nodes } from "../../lib/cluster.mjs";
 import { Person } from "../../lib/people.mjs";
 import { token } from "../../lib/token.mjs";
 

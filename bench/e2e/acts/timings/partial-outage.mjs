@@ -2,14 +2,14 @@
 // Audio gaps when the network fails by halves: a meeting on two nodes of three, 40 ms apart.
 import { setTimeout as sleep } from "node:timers/promises";
 import { assert, until } from "../../lib/check.mjs";
-import { cli } from "../../lib/cluster.mjs";
+import { cli } from "../../lib/cli.mjs";
+import { all, Deployment } from "../../lib/deployment.mjs";
 import { others } from "../../lib/people.mjs";
 import { standing } from "../../lib/standing.mjs";
-import { all, Deployment } from "../../network/deployment.mjs";
 import { continuousMicrophone, longestGap, recordPlayout } from "./failover.mjs";
 
 /** @typedef {Record<string, any>} Context what lib/act.mjs passes to each case of an act */
-/** @typedef {import("../../network/deployment.mjs").Participant} Participant */
+/** @typedef {import("../../network/clients.mjs").Participant} Participant */
 
 export const [HERE, THERE, THIRD] = ["paris", "lyon", "marseille"];
 /** The direct path is used again after 10 s without loss. */
@@ -46,7 +46,7 @@ export async function gap({ people: { ann, bob } }, since) {
 }
 
 /** @param {Context} ctx */
-const status = (ctx) => cli(ctx.binary, "status", "--admin", new URL(ctx.deployment.served.nodes[HERE].admin).host)
+const status = (ctx) => cli(ctx.binary, "status", "--admin", new URL(ctx.deployment.nodes[HERE].admin).host)
   .catch((err) => String(err)); // it exits with an error if a problem is urgent
 
 /**

@@ -14,7 +14,7 @@ async function killNode(ctx) {
   await sleep(SETTLE_MS);
   standing.allow({ reconnects: ["bob"] });
   const since = Date.now();
-  await ctx.deployment.served.crash(THERE);
+  await ctx.deployment.crash(THERE);
   await sleep(2000); // the audio that is already on its way must not count as the recovery
   ctx.report.measure(`node killed: audio gap, Firefox, ${ctx.tested.client}`, await gap(ctx, since), "ms");
 }

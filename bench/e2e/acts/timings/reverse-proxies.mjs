@@ -4,10 +4,10 @@ import { readFile, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { launch } from "../../lib/browser.mjs";
 import { assert, until } from "../../lib/check.mjs";
-import { cli } from "../../lib/cluster.mjs";
+import { cli } from "../../lib/cli.mjs";
+import { Deployment } from "../../lib/deployment.mjs";
 import { Person } from "../../lib/people.mjs";
 import { need, start } from "../../lib/program.mjs";
-import { Served } from "../../lib/served.mjs";
 import { file } from "../../lib/site.mjs";
 import { standing } from "../../lib/standing.mjs";
 
@@ -44,10 +44,8 @@ const proxies = {
 
 async function begin(ctx, program) {
   need(program);
-  const served = (ctx.served = new Served(ctx.binary, ctx.out, "127.0.0.1", ["paris", "lyon", "marseille"], () => ({ drain_s: 1 })));
-  ctx.undo.push(() => served.stop());
-  await served.start(40);
-  const { dir } = served;
+  const deployment = (ctx.deployment = await Deployment.start(ctx, { settings: () => ({ drain_s: 1 }) }));
+  const { dir } = deployment;
   const { example, adapt, args } = proxies[program];
   const [cert, key, both, config] = ["paris/certs/node.crt", "paris/certs/node.key", "both.pem", `maille-${example}`].map((name) => path.join(dir, name));
   await writeFile(both, [await readFile(cert), await readFile(key)]);
@@ -60,8 +58,8 @@ async function begin(ctx, program) {
   const page = await browser.newPage();
   await until(`${program} passes requests on`, 10, async () => (await page.goto(`https://${NAME}/readyz`)).ok() || ctx.proxy.printed);
   const enter = async (name, url, claims) =>
-    (ctx.people[name] = await Person.enter({ ...ctx, browser, key: served.key }, ctx.room, { name, url, claims }, { publish: false }));
-  const speaker = await enter("marc", `${served.nodes.marseille.ws}?region=marseille`);
+    (ctx.people[name] = await Person.enter({ ...ctx, browser, key: deployment.key }, ctx.room, { name, url, claims }, { publish: false }));
+  const speaker = await enter("marc", `${deployment.nodes.marseille.ws}?region=marseille`);
   await speaker.ask(10, "microphone", true);
   await speaker.ask(5, "hum", 440);
   await (await enter("long", `wss://${NAME}`, LONG)).ask(5, "leave");
@@ -111,7 +109,7 @@ async function drainKeepsConnections(ctx) {
 }
 
 function freeze(ctx) {
-  const node = ctx.served.child("paris");
+  const node = ctx.deployment.child("paris");
   node.kill("SIGSTOP");
   ctx.undo.push(async () => { node.kill("SIGCONT"); });
 }
@@ -123,7 +121,7 @@ const behind = (name, program, ...cases) => ({
 
 export default [
   ...Object.keys(proxies).map((program) =>
-    behind(program, program, { name: "their node is killed", seconds: 30, run: (ctx) => survive(ctx, `${program}, node killed`, () => ctx.served.crash("paris")) })),
+    behind(program, program, { name: "their node is killed", seconds: 30, run: (ctx) => survive(ctx, `${program}, node killed`, () => ctx.deployment.crash("paris")) })),
   behind("frozen", "haproxy",
     { name: "a drained node keeps its connections", seconds: 20, run: drainKeepsConnections },
     { name: "their node stands still", seconds: 30, run: (ctx) => survive(ctx, "haproxy, node frozen", () => freeze(ctx)) }),

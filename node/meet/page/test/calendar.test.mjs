@@ -6,9 +6,10 @@ import { createRequire } from "node:module";
 import os from "node:os";
 import path from "node:path";
 import { test } from "node:test";
-import { cli } from "../../../../bench/e2e/lib/cluster.mjs";
+import { unwind } from "../../../../bench/e2e/lib/check.mjs";
+import { cli } from "../../../../bench/e2e/lib/cli.mjs";
+import { Deployment } from "../../../../bench/e2e/lib/deployment.mjs";
 import { seeded } from "../../../../bench/e2e/lib/random.mjs";
-import { Served } from "../../../../bench/e2e/lib/served.mjs";
 import { file } from "../../../../bench/e2e/lib/site.mjs";
 
 const ICAL = createRequire(file("package.json"))("ical.js");
@@ -89,13 +90,13 @@ async function compare(call) {
 
 test("a calendar library finds the node's occurrences in its files", async (t) => {
   const out = mkdtempSync(path.join(os.tmpdir(), "maille-calendar-"));
-  const served = new Served(process.env.MAILLE ?? file("../../bin/maille"), out, ADDRESS, ["paris"],
-    () => ({ admin: ADMIN, drain_s: 1, meetings: { enabled: true, expiry_days: 7 } }));
-  t.after(() => served.stop().finally(() => rmSync(out, { recursive: true })));
-  await served.start(20);
+  const ctx = { binary: process.env.MAILLE ?? file("../../bin/maille"), out, room: "node", undo: [() => rmSync(out, { recursive: true })] };
+  t.after(() => unwind(ctx.undo));
+  const settings = () => ({ admin: ADMIN, drain_s: 1, meetings: { enabled: true, expiry_days: 7 } });
+  const deployment = await Deployment.start(ctx, { address: ADDRESS, regions: ["paris"], settings });
   let call;
   for (let seed = 0; seed < SEEDS; seed++) {
-    if (seed % SEEDS_PER_MEETING === 0) call = await hostMeeting(served);
+    if (seed % SEEDS_PER_MEETING === 0) call = await hostMeeting(deployment);
     await t.test(`seed ${seed}`, async () => {
       const random = seeded(seed), schedule = randomSchedule(random);
       await call("PATCH", "", { schedule });

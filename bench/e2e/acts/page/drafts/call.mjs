@@ -1,5 +1,5 @@
 // The part of a run that takes place in the call.
-import { all } from "../../../network/deployment.mjs";
+import { all } from "../../../lib/deployment.mjs";
 import { chatEpisodes } from "./chat.mjs";
 import { rollCallEpisodes, seatMembers } from "./rollcall.mjs";
 import { Rooms } from "./rooms.mjs";

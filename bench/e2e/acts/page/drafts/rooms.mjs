@@ -1,6 +1,6 @@
 // Opens and closes groups, moves the users between them, and knows who is where.
 import { until } from "../../../lib/check.mjs";
-import { all } from "../../../network/deployment.mjs";
+import { all } from "../../../lib/deployment.mjs";
 
 const MAIN_ROOM = "";
 

@@ -1,10 +1,10 @@
 // A node with sign-in and a speech server, and a call of two hosts and a guest that has produced a transcript.
 import { until } from "../../../lib/check.mjs";
+import { Deployment, all } from "../../../lib/deployment.mjs";
+import { PORT as PROVIDER_PORT, startProxy } from "../../../lib/identityproviders.mjs";
 import { speakingMicrophone, startModels } from "../../../lib/models.mjs";
 import { need } from "../../../lib/program.mjs";
 import { startProvider } from "../../../lib/provider.mjs";
-import { Deployment, all } from "../../../network/deployment.mjs";
-import { PORT as PROVIDER_PORT, startProxy } from "../../../lib/identityproviders.mjs";
 import { Journal } from "./rules.mjs";
 import { Server } from "./server.mjs";
 import { User } from "./user.mjs";
@@ -28,7 +28,7 @@ async function deploy(ctx) {
   ctx.undo.push(models.close);
   return Deployment.start(ctx, {
     regions: ["paris"], clientSites: NAMES, pathOf: () => ({ rtt: 10 }), chromiumFlags: [await speakingMicrophone(ctx.out)],
-    async settings(network) {
+    async settings({ network }) {
       const { ipv4 } = network.sites.paris, proxy = { url: await startProxy(ctx, network), port: PROVIDER_PORT };
       const provider = await startProvider([`http://${ipv4}:7880`], { proxy });
       ctx.undo.push(provider.close);
@@ -63,7 +63,7 @@ export async function openStage(ctx) {
   const deployment = await deploy(ctx), journal = new Journal();
   const users = await all(NAMES.map((name) => User.arrive(ctx, { deployment, journal }, name)));
   const [owner, organiser, guest] = users, hosts = [owner, organiser];
-  const server = new Server(deployment.served.nodes.paris.http, new Map(await all(hosts.map(signInTwice))));
+  const server = new Server(deployment.nodes.paris.http, new Map(await all(hosts.map(signInTwice))));
   await server.createMeeting();
   await until("the second host is named", 3, () => server.post("organisers", { email: organiser.email }).then(() => true));
   await all([dictate(server, guest), ...hosts.map((host) => host.join(server.path))]);

@@ -30,11 +30,11 @@ export class User {
 
   /**
    * @param {object} ctx the act's context
-   * @param {{deployment: import("../../../network/deployment.mjs").Deployment, journal: import("./rules.mjs").Journal}} stage
+   * @param {{deployment: import("../../../lib/deployment.mjs").Deployment, journal: import("./rules.mjs").Journal}} stage
    * @param {string} name also that of their site, and the start of their email address
    */
   static async arrive(ctx, { deployment, journal }, name) {
-    const origin = deployment.served.nodes.paris.page, browser = await deployment.launch("chromium", name, name);
+    const origin = deployment.nodes.paris.page, browser = await deployment.launch("chromium", name, name);
     const view = await open(browser, name, `${origin}/m/`, deployment.out, CONTEXT);
     ctx.guests.push({ view });
     view.page.on("dialog", (dialog) => dialog.accept());

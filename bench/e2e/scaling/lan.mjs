@@ -1,15 +1,12 @@
 // Machines on one bridge, each in a network namespace, with a DNS server and a load balancer. This process must run in
-// private network and mount namespaces, which suite.mjs arranges.
+// private network and mount namespaces, which suite.mjs arranges. Their nodes belong to ctx.deployment.
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import net from "node:net";
-import os from "node:os";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import path from "node:path";
-import { pipeline } from "node:stream";
 import { promisify } from "node:util";
+import { forward } from "../lib/balancer.mjs";
 import { assert, Hopeless, until } from "../lib/check.mjs";
-import { NodeProcess } from "../lib/nodeprocess.mjs";
 import { start } from "../lib/program.mjs";
 
 /** The address of this process, and of the services that it provides to the machines. */
@@ -23,13 +20,13 @@ const ip = (command) => run("ip", ...command.split(" "));
 
 class Machine {
   constructor(ctx, id, address, dir, pid) {
-    Object.assign(this, { ctx, id, address, dir, starts: 0, enter: ["-t", pid, "-n", "--"] });
+    Object.assign(this, { ctx, id, address, dir, enter: ["-t", pid, "-n", "--"] });
   }
 
   /** Starts the node's process in the machine's directory. A restart needs no arguments. */
   start(command = this.command, env = this.env) {
-    const log = path.join(this.ctx.out, `${this.ctx.room}-${this.id}-${++this.starts}.log`);
-    const child = new NodeProcess(["nsenter", ...this.enter, "env", "-C", this.dir, ...command], log, env);
+    const child = this.ctx.deployment.run(this.id, ["nsenter", ...this.enter, "env", "-C", this.dir, ...command], env);
+    // The node must end before the network and the servers that it uses.
     this.ctx.undo.push(() => child.kill("SIGKILL"));
     Object.assign(this, { command, env, child, running: true });
   }
@@ -63,13 +60,12 @@ class Machine {
   }
 }
 
-export class Datacentre {
+export class LAN {
   machines = [];
 
-  /** Creates the network and a cluster's CA. */
+  /** Creates the network and its DNS server. */
   static async open(ctx) {
-    const dir = await mkdtemp(path.join(os.tmpdir(), "maille-scaling-"));
-    ctx.undo.push(() => rm(dir, { recursive: true, force: true }));
+    const { dir } = ctx.deployment;
     for (const command of ["link set lo up", "link add br0 address 02:00:00:00:00:01 type bridge", `addr add ${GATEWAY}/24 dev br0`, "link set br0 up", "route add default dev br0"]) await ip(command);
     await writeFile(path.join(dir, "resolv.conf"), `nameserver ${GATEWAY}\n`);
     await run("mount", "--bind", path.join(dir, "resolv.conf"), "/etc/resolv.conf");
@@ -77,9 +73,7 @@ export class Datacentre {
       "-dns01", `${GATEWAY}:53`, "-management", DNS_MANAGEMENT, "-defaultIPv4", "", "-defaultIPv6", "", "-http01", "", "-https01", "", "-tlsalpn01", "",
     ]);
     await until("the DNS server is ready", 5, () => fetch(`http://${DNS_MANAGEMENT}/`).then(() => true, String));
-    const ca = path.join(dir, "ca");
-    await run(ctx.binary, "cert", "ca", "--dir", ca);
-    return Object.assign(new Datacentre(), { ctx, dir, ca });
+    return Object.assign(new LAN(), { ctx, dir, ca: path.join(dir, "ca") });
   }
 
   get running() {
@@ -110,7 +104,7 @@ export class Datacentre {
   async image(region, settings) {
     const home = path.join(this.dir, region);
     await run(this.ctx.binary, "cert", "credential", "--ca", this.ca, "--region", region, "--dir", path.join(home, "certs"));
-    const { key, gossipKey } = this.ctx;
+    const { key, gossipKey } = this.ctx.deployment;
     const config = { certs_dir: "certs", keys: { [key.name]: key.secret }, gossip_keys: [gossipKey], bootstrap_expect: 3, ...settings };
     await writeFile(path.join(home, "node.yaml"), JSON.stringify(config, null, 1));
     return [this.ctx.binary, "serve", "-c", path.join(home, "node.yaml"), "--data-dir", "data"];
@@ -119,12 +113,10 @@ export class Datacentre {
   /** Forwards the connections to a port of the gateway to the machines that choose returns, in turn. */
   async forward(port, choose) {
     let turn = 0;
-    const server = net.createServer((client) => {
+    const server = await forward(() => {
       const machines = choose();
-      if (machines.length === 0) return void client.destroy();
-      pipeline(client, net.connect(port, machines[turn++ % machines.length].address), client, () => {});
-    });
-    await once(server.listen(port, GATEWAY), "listening");
+      return machines.length > 0 ? { hostname: machines[turn++ % machines.length].address, port } : undefined;
+    }, { port, address: GATEWAY });
     this.ctx.undo.push(async () => server.close());
   }
 

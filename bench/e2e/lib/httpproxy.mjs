@@ -1,4 +1,4 @@
-// A load balancer that chooses a node for each HTTP request, as the proxies in deploy/ do.
+// A reverse proxy that chooses a node for each HTTP request, as the proxies in deploy/ do.
 import { once } from "node:events";
 import http from "node:http";
 import http2 from "node:http2";
@@ -11,14 +11,14 @@ const endToEnd = (headers) =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => !name.startsWith(":") && !HOP_BY_HOP.includes(name)));
 
 /**
- * Starts a load balancer on loopback, which ends with the act.
+ * Starts a proxy on loopback, which ends with the act.
  * @param {object} ctx the act's context
  * @param {(request: http.IncomingMessage) => string | number | null} choose returns the URL of a node, or an HTTP
  *   status to answer with, or null to let the request hang
  * @param {{key: Buffer, cert: Buffer}} [tls] selects HTTP/2, without WebSockets
  * @returns {Promise<number>} its port
  */
-export async function startBalancer(ctx, choose, tls) {
+export async function startHTTPProxy(ctx, choose, tls) {
   const server = tls ? http2.createSecureServer(tls) : http.createServer(), sockets = new Set();
   server.on("connection", (socket) => sockets.add(socket));
   server.on("request", (request, response) => {

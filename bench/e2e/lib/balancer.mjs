@@ -1,4 +1,4 @@
-// A TCP load balancer with health checks. Like most, it leaves the connections to an unhealthy node open.
+// TCP load balancers. httpproxy.mjs chooses a node for each request instead.
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -6,6 +6,33 @@ import { setTimeout as sleep } from "node:timers/promises";
 const CHECK_INTERVAL_MS = 500;
 const CHECK_TIMEOUT_MS = 1000;
 
+/** @typedef {{hostname: string, port: string | number}} Target such as a URL */
+
+/**
+ * Forwards each connection to the node that choose returns, or refuses it if there is none.
+ * @param {() => Target | undefined | Promise<Target | undefined>} choose
+ * @param {object} [options]
+ * @param {number} [options.port] by default a free one
+ * @param {string} [options.address]
+ * @param {Set<import("node:net").Socket>} [options.sockets] holds the open sockets of both sides
+ * @returns {Promise<import("node:net").Server>}
+ */
+export async function forward(choose, { port = 0, address = "127.0.0.1", sockets = new Set() } = {}) {
+  const server = createServer({ noDelay: true }, async (client) => {
+    client.on("error", () => {}); // while a node is being chosen
+    const target = await choose();
+    if (!target || client.destroyed) return void client.destroy();
+    const node = connect({ host: target.hostname, port: target.port, noDelay: true });
+    for (const [from, to] of [[client, node], [node, client]]) {
+      sockets.add(from);
+      from.on("error", () => to.destroy()).on("close", () => sockets.delete(from)).pipe(to);
+    }
+  });
+  await once(server.listen(port, address).unref(), "listening");
+  return server;
+}
+
+/** Chooses nodes by their health checks. Like most load balancers, it leaves the connections to an unhealthy node open. */
 export class Balancer {
   #nodes;
   #status = new Map(); // of each region's last health check; 0 without a response
@@ -68,18 +95,10 @@ export class Frontend {
    * @returns {Promise<number>} the loopback port
    */
   async listen(balancer, redispatch) {
-    const server = createServer({ noDelay: true }, async (client) => {
-      client.on("error", () => {}); // while a node is being chosen
+    const server = await forward(async () => {
       const { http } = redispatch ? await balancer.redispatch(this.entry) : balancer.pick(this.entry);
-      if (this.#cuts > 0 || client.destroyed) return void client.destroy();
-      const { hostname: host, port } = new URL(http);
-      const node = connect({ host, port, noDelay: true });
-      for (const [from, to] of [[client, node], [node, client]]) {
-        this.#sockets.add(from);
-        from.on("error", () => to.destroy()).on("close", () => this.#sockets.delete(from)).pipe(to);
-      }
-    });
-    await once(server.listen(0, "127.0.0.1").unref(), "listening");
+      return this.#cuts > 0 ? undefined : new URL(http);
+    }, { sockets: this.#sockets });
     return server.address().port;
   }
 
