@@ -90,14 +90,12 @@ lint-py: ## run ruff on every Python file that .ci/python/exempt.txt does not li
 test-js: build $(NODE_MODULES) ## run the JavaScript unit tests, and those of the browser test runner
 	node --test --test-reporter spec node/*/page/test/*.test.mjs bench/e2e/test/*.test.mjs
 
-# With several CPUs, Go 1.26's race detector can crash when two timers of a synctest bubble fire at once (see go.dev/issue/78156).
-# It also finds races on one CPU, because it checks how accesses are synchronised, not whether they overlap.
 # A package is concurrent if it synchronises, or starts goroutines, which the server only does through relay/fault.
 PACKAGES = ./...
 CONCURRENT = $(shell go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} {{join .Imports " "}}{{end}}' \
 	$(PACKAGES) | awk '/[ \/]sync|maille\/relay\/fault/ { print $$1 }')
 race: ## run the quick tests of every concurrent package with the race detector; ARGS='-short=false -timeout 2h' runs all tests
-	@GORACE=atexit_sleep_ms=0 go test -race -cpu 1 -vet=off -short $(ARGS) $(CONCURRENT)
+	@GORACE=atexit_sleep_ms=0 go test -race -vet=off -short $(ARGS) $(CONCURRENT)
 
 e2e: build $(NODE_MODULES) ## run the browser cases; ARGS='--group gate' or ARGS='--only hung-node' selects some, and ARGS=NAME a suite of bench/e2e/lib/suite.mjs
 	node bench/e2e/run.mjs $(ARGS)
