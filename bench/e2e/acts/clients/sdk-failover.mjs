@@ -1,5 +1,4 @@
 // Participants with LiveKit's native SDKs keep their session, media, data tracks and mute state when their node fails.
-// The newest Python SDK negotiates its data channels, whereas the one that livekit-agents pins opens them in-band.
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Balancer, Frontend } from "../../lib/balancer.mjs";
