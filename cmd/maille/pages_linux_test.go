@@ -123,14 +123,18 @@ func TestCommandsInPages(t *testing.T) {
 	ran := 0
 	all := pages(t)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
+		current := dir
 		for _, b := range all[name] {
 			for line := range strings.Lines(b[2]) {
+				if strings.Contains(line, "cd ~/") { // the page continues in a directory of its own
+					current = t.TempDir()
+				}
 				if skippedCommands.MatchString(line) || !strings.HasPrefix(line, "maille ") && !strings.Contains(line, "$(maille ") {
 					continue
 				}
 				ran++
 				c := exec.CommandContext(t.Context(), "sh", "-ec", line)
-				c.Dir, c.Env = dir, append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"))
+				c.Dir, c.Env = current, append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"))
 				if out, err := c.CombinedOutput(); err != nil {
 					t.Errorf("%s: %s%v\n%s", name, line, err, out)
 				}

@@ -41,7 +41,7 @@ func TestNodeUsageExcludesRamp(t *testing.T) {
 	if len(links) != 2 || links[1] != want {
 		t.Errorf("%+v, want %+v", links, want)
 	}
-	if got, want := fmt.Sprint(servers(nodes)[:2]), "[{paris-1 paris 3s 9 600} {paris-2 paris 1s 0 5}]"; got != want {
+	if got, want := fmt.Sprint(servers(nodes)[:2]), "[{paris-1 paris 3s 9 600 false} {paris-2 paris 1s 0 5 false}]"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }
