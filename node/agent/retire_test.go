@@ -8,10 +8,12 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/bench/fasttest"
 	"maille/proto/livekit"
 )
 
 func TestSpentDispatchesMakeWay(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	for name, spend := range map[string]func(*member, *scriptedWorker, *livekit.AgentDispatch){
 		"finished": func(_ *member, w *scriptedWorker, _ *livekit.AgentDispatch) {
 			w.report(w.accept("").Job.Id, livekit.JobStatus_JS_SUCCESS)

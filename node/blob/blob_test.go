@@ -20,6 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/goleak"
 
+	"maille/bench/fasttest"
 	"maille/node/cluster/clustertest"
 	"maille/node/feature"
 	"maille/node/store/storetest"
@@ -124,6 +125,7 @@ func content(random *rand.Rand, size int) []byte {
 
 // Whatever has happened before, once no node is copying any more, any one disk can be lost.
 func TestAnyDiskCanBeLostOnceNoNodeIsCopying(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	for seed := range uint64(12) {
 		run(t, names, func(f *fixture) {
 			random, objects := rand.New(rand.NewPCG(seed, 0)), make(map[string][]byte)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"maille/bench/encoded"
+	"maille/bench/fasttest"
 	"maille/node/egress/statemachine"
 	"maille/node/egress/storage"
 	"maille/proto/livekit"
@@ -45,6 +46,7 @@ func (m *virtual) slowDown(d time.Duration) {
 }
 
 func TestRecordingIsOfferedAfterAFault(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	for _, tc := range []struct {
 		name       string
 		fault      func(m *virtual, id string) // follows 10 s of audio

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/node/blob"
 	"maille/node/egress"
 
@@ -87,6 +88,7 @@ func (f *fixture) awaitCopies() {
 
 // Whatever is written and deleted, the disks can be replaced one at a time.
 func TestDisksAreReplacedInTurn(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	for seed := range uint64(4) {
 		run(t, storages[:1], func(f *fixture) {
 			random, want := rand.New(rand.NewPCG(seed, 0)), make(map[string]string)

@@ -23,6 +23,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/bench/fasttest"
 	"maille/bench/sim"
 	"maille/node/blob"
 	"maille/node/cluster/clustertest"
@@ -280,6 +281,7 @@ func TestRetention(t *testing.T) {
 
 // Whichever nodes fail, a file is listed until it is deleted, and no copy of it outlives the retention period.
 func TestRandomFaults(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	for seed := range uint64(3) {
 		run(t, storages[:3], func(f *fixture) {
 			random, want := rand.New(rand.NewPCG(seed, 0)), make(map[string]string)

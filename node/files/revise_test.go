@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"maille/bench/fasttest"
 	filespb "maille/proto/files"
 )
 
@@ -70,6 +71,7 @@ func TestDeletedConflictCopyLeavesNoAncestor(t *testing.T) {
 }
 
 func TestConsecutiveEditsDoNotConflict(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	run(t, storages[:3], func(f *fixture) {
 		for i := range lineageLimit + 4 {
 			node := names[i%len(names)]

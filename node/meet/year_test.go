@@ -18,6 +18,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/bench/fasttest"
 	"maille/node/cluster/clustertest"
 	"maille/node/config"
 	"maille/node/egress/storage"
@@ -61,6 +62,7 @@ type organisation struct {
 // The users of some shards hold meetings until the oldest links have been expiring for weeks. Shards do not affect each other,
 // so that state is then copied to the others, for a working day with all users.
 func TestYear(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	cfg := config.Default()
 	withProvider(&cfg)
 	cfg.DataDir = t.TempDir()

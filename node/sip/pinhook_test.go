@@ -12,6 +12,7 @@ import (
 
 	"github.com/emiago/sipgo/sip"
 
+	"maille/bench/fasttest"
 	"maille/node/config"
 	"maille/node/sip/prompts"
 )
@@ -126,6 +127,7 @@ func TestPINsThatTheHookConfirmsAreNotGuesses(t *testing.T) {
 }
 
 func TestCallersWaitForTheHookLimit(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	runHook(t, func(c *config.SIP) { c.PINHook.PINLength = 1 }, func(t *testing.T, b *hookBackend) {
 		const callers = 24
 		for i := range callers {

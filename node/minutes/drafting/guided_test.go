@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"maille/bench/fasttest"
 	"maille/node/document"
 	"maille/node/minutes/cues"
 	"maille/node/transcripts/transcript"
@@ -83,6 +84,7 @@ func TestGuidedItemsAreChecked(t *testing.T) {
 // In any meeting, each vote and each promise is listed once, with the transcript's outcome and owner. The model reads
 // every sentence, no request exceeds its context, and the server's cache spares it most repetitions.
 func TestGuidedMinutesOfRandomMeetings(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	for seed := range uint64(2) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		var lines []Line

@@ -124,6 +124,7 @@ func TestThreeHoursFitASmallContext(t *testing.T) {
 
 // Each of 300 lines is a decision, so that they must be compared in blocks. The server allows one request in 90 s.
 func TestReplacedDecisionUnderARateLimit(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		var lines []Line
 		for i := range 300 {
