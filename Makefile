@@ -174,7 +174,7 @@ soak: build $(NODE_MODULES) ## hold a 60-minute meeting in three regions with Ch
 
 ##@ Measure (needs an idle machine)
 
-bench-headlines: build $(NODE_MODULES) ## measure the README's capacity, large meeting and packet loss, and fail if a figure is half as good (8 min, requires root); PEER=/path/to/livekit-server adds LiveKit's
+bench-headlines: build $(NODE_MODULES) ## measure the README's capacity, large meeting and packet loss, and fail if a figure is half as good (6 min, requires root); PEER=/path/to/livekit-server adds LiveKit's
 	PEER='$(PEER)' bench/headlines.sh
 
 bench-year: build ## simulate a year of the meeting service for 200,000 users, and restart a node with its state (8 min, needs 8 GB of memory)

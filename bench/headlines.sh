@@ -20,13 +20,13 @@ mkdir -p $out
 search() { BUDGET=40 bench/capacity.sh --settle 8s --duration 5s "$@" || tainted; }
 packet_loss() { node bench/e2e/run.mjs weak --clients sdk --phases down-15 --out "$out/$1" "${@:2}" | tee "$out/$1.md"; }
 
-PEER='' search --start 96 --step 16 --num-per-second 12 --out $out/capacity
+PEER='' search --start 64 --step 16 --num-per-second 12 --out $out/capacity
 # make bench-results checks this scenario's other goals.
 bin/maille bench run cameras-150 --duration 40s --slo 'joined>=100%,loss<0.1%' --out $out/three-nodes || tainted
 "$0" one-node
 packet_loss loss
 if [ -n "${PEER:-}" ]; then
-	search --start 32 --step 4 --num-per-second 2.5 --out $out/livekit-capacity
+	search --start 24 --step 4 --num-per-second 2.5 --out $out/livekit-capacity
 	packet_loss livekit-loss --livekit "$PEER"
 fi
 go run ./bench/published -headlines $out

@@ -18,8 +18,8 @@ import (
 	"maille/bench/load/report"
 )
 
-// stallFloor is the frozen video that always passes, in seconds. One more stall can triple a small figure.
-const stallFloor = 0.5
+// stallFloor is the frozen video that always passes, in seconds. Single runs have differed by 0.9 s.
+const stallFloor = 1
 
 // headlineRow captures the figure and the name of a README row that bench/headlines.sh measures.
 var headlineRow = regexp.MustCompile(`\| [^|\d]*([\d.]+)[^|]*<!-- checked by bench-headlines: ([a-z-]+) --> \|`)

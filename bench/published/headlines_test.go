@@ -19,10 +19,10 @@ func TestCompareHeadlines(t *testing.T) {
 		measured map[string]float64
 		want     string
 	}{
-		{map[string]float64{"capacity": 100, "stall": 0.5}, "<nil>"},
+		{map[string]float64{"capacity": 100, "stall": 1}, "<nil>"},
 		{map[string]float64{"capacity": 900, "stall": 0, "livekit-capacity": 4, "livekit-stall": 14}, "<nil>"},
 		{map[string]float64{"capacity": 96, "stall": 0}, "capacity: the README's 200 no longer holds"},
-		{map[string]float64{"capacity": 200, "stall": 0.6}, "stall: the README's 0.2 no longer holds"},
+		{map[string]float64{"capacity": 200, "stall": 1.1}, "stall: the README's 0.2 no longer holds"},
 		{map[string]float64{"capacity": 200, "stall": 0, "livekit-capacity": 104}, "livekit-capacity: the README's 50 no longer holds"},
 		{map[string]float64{"capacity": 200, "stall": 0, "livekit-stall": 2}, "livekit-stall: the README's 5.8 no longer holds"},
 		{map[string]float64{"capacity": 200}, "stall: not measured"},
