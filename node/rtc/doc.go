@@ -20,10 +20,9 @@
 // session, when the DTLS handshake fails, when the client exceeds a per-connection limit, or when the node cannot
 // create an offer.
 //
-// To save round trips, DTLS needs no cookie exchange, and with Chrome it starts at the first ICE check. SCTP needs no
-// handshake if the client offers SNAP (snap.go). Media follows the path on which the client's traffic arrives, so it
-// continues with the first check after a NAT rebinding. For libwebrtc clients, the packets of a frame are padded to equal
-// sizes, so that the kernel can send them as one message.
+// To save round trips, DTLS needs no cookie exchange, and with Chrome it starts at the first ICE check. Media follows
+// the path on which the client's traffic arrives, so it continues with the first check after a NAT rebinding. For
+// libwebrtc clients, the packets of a frame are padded to equal sizes, so that the kernel can send them as one message.
 //
 // # Congestion and loss
 //

@@ -31,12 +31,7 @@ type duplexPair struct {
 // kind.
 func (w *testEnv) duplex(change ...func(*Options)) *duplexPair {
 	w.t.Helper()
-	return w.duplexOf(w.browser(), change...)
-}
-
-func (w *testEnv) duplexOf(pc *webrtc.PeerConnection, change ...func(*Options)) *duplexPair {
-	w.t.Helper()
-	d := &duplexPair{uplinkPair: &uplinkPair{recordingHandler: &recordingHandler{}, w: w, pc: pc}}
+	d := &duplexPair{uplinkPair: &uplinkPair{recordingHandler: &recordingHandler{}, w: w, pc: w.browser()}}
 	var err error
 	o := Options{Role: Duplex, Name: "client", Playout: w.playout}
 	for _, f := range change {

@@ -106,18 +106,15 @@ func (c *sctpConn) Write(b []byte) (int, error) {
 func (c *sctpConn) Close() error { return c.close() }
 
 // serveSCTP establishes the association, opens the node's data channels, and accepts the client's until the association
-// ends. Without SNAP, both sides send an INIT (RFC 8841 section 9.3), which also restarts the association of a client
-// that has moved here from another node.
+// ends. Both sides send an INIT (RFC 8841 section 9.3), which also restarts the association of a client that has moved
+// here from another node.
+//
+// The node ignores an offer's a=sctp-init (draft-hancke-tsvwg-snap), although it would save this handshake. After such a
+// restart of an association that began with it, the messages of LiveKit's Node.js and Python SDKs often no longer arrive.
 func (t *transport) serveSCTP(conn net.Conn, dtlsClient bool) error {
 	p := t.peer
-	options := []sctp.ClientOption{
-		sctp.WithNetConn(conn), sctp.WithLoggerFactory(p.engine.pionLog), sctp.WithMTU(sctpMTU),
-		sctp.WithMaxMessageSize(t.maxMessage), sctp.WithMaxReceiveBufferSize(sctpReceive),
-	}
-	if t.snap.local != nil {
-		options = append(options, sctp.WithSNAP(t.snap.local, t.snap.remote))
-	}
-	association, err := sctp.ClientContext(t.ctx, options...)
+	association, err := sctp.ClientContext(t.ctx, sctp.WithNetConn(conn), sctp.WithLoggerFactory(p.engine.pionLog), sctp.WithMTU(sctpMTU),
+		sctp.WithMaxMessageSize(t.maxMessage), sctp.WithMaxReceiveBufferSize(sctpReceive))
 	if err != nil {
 		return err
 	}

@@ -42,7 +42,6 @@ type transport struct {
 	// The following fields are guarded by Peer.exchange.
 	origin sdp.Origin
 	remote sdp.Transport // from the client's latest description
-	snap   snap          // does not change once hasData is closed
 
 	routeMu sync.Mutex   // guards routed
 	routed  icelite.Path // the path that media is sent on
@@ -97,7 +96,7 @@ func (t *transport) apply(remote sdp.Transport, offer bool) {
 			t.agreed = agree(remote, offer, t.peer.options)
 		}
 		if remote.Data && t.maxMessage == 0 {
-			t.maxMessage, t.snap = remote.MaxMessage, newSNAP(remote, offer, t.peer.options)
+			t.maxMessage = remote.MaxMessage
 			close(t.hasData)
 		}
 	})
@@ -133,7 +132,6 @@ func (t *transport) describe(sections []*sdp.Section, offer bool) *sdp.Descripti
 	e := t.peer.engine
 	local := sdp.Transport{Fingerprint: t.peer.cert.fingerprint, Setup: sdp.ActPass, MaxMessage: maxMessage, MixedExtensions: offer || t.remote.MixedExtensions}
 	local.Ufrag, local.Password = t.ice.Credentials()
-	local.SCTPInit = string(t.snap.local)
 	if !offer {
 		if local.Setup = sdp.Passive; t.agreed.client {
 			local.Setup = sdp.Active

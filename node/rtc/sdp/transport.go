@@ -2,7 +2,6 @@ package sdp
 
 import (
 	"cmp"
-	"encoding/base64"
 	"fmt"
 	"math"
 	"slices"
@@ -25,8 +24,6 @@ type Transport struct {
 	// Data is true if a data section is open, and MaxMessage is then the largest message that the author accepts, in bytes.
 	Data       bool
 	MaxMessage uint32
-	// SCTPInit is the INIT chunk of a=sctp-init, or empty.
-	SCTPInit string
 	// MixedExtensions is a=extmap-allow-mixed. Without it, a client omits header extensions longer than 16 bytes,
 	// including the layer information that receivers need for an AV1 SVC stream.
 	MixedExtensions bool
@@ -47,9 +44,6 @@ func (d *Description) Transport() (Transport, error) {
 		if s.Open && s.Kind == "application" {
 			size, _ := strconv.ParseUint(s.value("a=max-message-size"), 10, 32)
 			t.Data, t.MaxMessage = true, cmp.Or(uint32(size), math.MaxUint16) // RFC 8841 section 6.1
-			if chunk, err := base64.StdEncoding.DecodeString(s.value("a=sctp-init")); err == nil {
-				t.SCTPInit = string(chunk)
-			}
 		}
 	}
 	if t.Ufrag == "" || t.Password == "" || t.Fingerprint == "" {
@@ -84,9 +78,6 @@ func Bundle(o Origin, t Transport, hosts Hosts, sections []*Section) *Descriptio
 		if s.Kind == "application" {
 			s.Proto, s.Formats = "UDP/DTLS/SCTP", []string{"webrtc-datachannel"}
 			s.Lines = append(s.Lines, Line{"a=sendrecv", ""}, Line{"a=sctp-port", "5000"}, Line{"a=max-message-size", fmt.Sprint(t.MaxMessage)})
-			if t.SCTPInit != "" {
-				s.Add("a=sctp-init", base64.StdEncoding.EncodeToString([]byte(t.SCTPInit)))
-			}
 		}
 		s.Lines = append(append(s.Lines, common...), candidates...)
 		candidates = nil
