@@ -244,6 +244,7 @@ func TestResumedDownlinkConnectsWithoutAnswer(t *testing.T) {
 		defer d.pc.GracefulClose()
 		d.peer.options.EagerHandshake = true
 		d.onOffer = func(sdp string, _ uint32) {
+			sdp = strings.ReplaceAll(sdp, "a=setup:active", "a=setup:actpass") // as a resumed peer offers
 			w.check(d.pc.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeOffer, SDP: sdp}))
 			answer, err := d.pc.CreateAnswer(nil)
 			w.check(err)

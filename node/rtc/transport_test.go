@@ -77,6 +77,26 @@ func TestFirstHandshakeMessage(t *testing.T) {
 	}
 }
 
+func TestFirstOfferTakesTheClientRoleIfEager(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newTestEnv(t)
+		defer w.close()
+		d := w.downlink()
+		defer d.pc.GracefulClose()
+		d.peer.options.EagerHandshake = true
+		var offer string
+		d.onOffer = func(sdp string, id uint32) {
+			offer = sdp
+			d.reply(sdp, id)
+		}
+		w.check(d.peer.Negotiate())
+		w.wait("connected", func() bool { return d.last() == Connected })
+		if a := d.peer.transport.agreed; !strings.Contains(offer, "a=setup:active") || !a.client || !a.eager {
+			t.Errorf("the agreement is %+v", *a)
+		}
+	})
+}
+
 // A browser that is moving to another node checks its new candidates against this one, too.
 func TestCheckFromAnotherRestart(t *testing.T) {
 	for _, strict := range []bool{false, true} {
